@@ -222,3 +222,29 @@ it('reopens a microphone that the system has muted when the user unmutes it', as
   await media.setMic(true);
   expect([raw.readyState, media.microphone?.enabled, media.microphoneError]).toEqual(['ended', true, undefined]);
 });
+
+it('keeps a released microphone closed when another is plugged in, until it is turned on', async () => {
+  const plug = plugged('audioinput', 'built-in');
+  const media = new LocalMedia();
+  await media.setMic(true);
+  const raw = media.rawTrack('microphone');
+  await media.selectDevice('microphone', 'headset');
+  media.release();
+  expect([raw?.readyState, media.microphone, media.isOn('microphone')]).toEqual(['ended', undefined, false]);
+  plug('built-in', 'headset');
+  await media.followDevices();
+  expect(media.rawTrack('microphone')).toBeUndefined();
+  await media.setMic(true);
+  expect(media.microphone?.label).toBe('headset');
+});
+
+it("opens no device for a webinar's audience, but can do so later, also after an earlier call", async () => {
+  plugged('audioinput', 'built-in');
+  const getUserMedia = vi.spyOn(navigator.mediaDevices, 'getUserMedia');
+  const media = new LocalMedia();
+  media.close();
+  await media.openLater();
+  expect(getUserMedia).not.toHaveBeenCalled();
+  await media.setMic(true);
+  expect(media.microphone?.readyState).toBe('live');
+});

@@ -81,11 +81,11 @@ export class LocalMedia {
     return { micOn: this.isOn('microphone'), cameraOn: this.isOn('camera'), microphoneId, cameraId };
   }
 
-  /** Opens the devices that the user wants, or restores an earlier `state`, with a single permission prompt. */
-  async open(state?: DeviceState): Promise<void> {
+  /** Opens the devices that the user wants, unless `state` says otherwise, with a single permission prompt. */
+  async open(state?: Partial<DeviceState>): Promise<void> {
     this.opening = true;
     this.#closed = false;
-    Object.assign(this, state ?? this.#chosen);
+    Object.assign(this, this.#chosen, state);
     this.cameraOn &&= !this.audioOnly;
     try {
       if (this.cameraOn) await this.#openBoth();
@@ -93,6 +93,23 @@ export class LocalMedia {
       await this.listDevices();
     } finally {
       this.opening = false;
+    }
+  }
+
+  /** Takes the place of `open` for a webinar's audience. A device opens, with its prompt, only when it is turned on. */
+  async openLater(): Promise<void> {
+    this.#closed = false;
+    this.release();
+    await this.listDevices();
+  }
+
+  /** Turns both devices off and closes them, so that the browser's indicator goes out. They can be turned on again. */
+  release(): void {
+    this.micOn = this.cameraOn = false;
+    for (const kind of DEVICE_KINDS) {
+      this.#requests[kind] = undefined;
+      this.#setError(kind, undefined);
+      this.#setTrack(kind, undefined);
     }
   }
 
@@ -230,7 +247,9 @@ export class LocalMedia {
     const ofKind = (devices: readonly MediaDeviceInfo[]): MediaDeviceInfo[] =>
       devices.filter((device) => device.kind === INPUTS[kind]);
     const next = deviceToFollow(ofKind(before), ofKind(this.#devices), this.#chosenId(kind));
-    if (next === undefined || (kind === 'camera' && !this.cameraOn)) return;
+    // A muted microphone is still open, or has failed, unless it was released.
+    const isInUse = kind === 'camera' ? this.cameraOn : this.micOn || this.#raw[kind] || this.microphoneError;
+    if (next === undefined || !isInUse) return;
     const open = this.#raw[kind]?.getSettings();
     if (open?.deviceId === next.deviceId && open.groupId === next.groupId) return;
     // The controls show a missing microphone as muted. So only an immediate replacement for a removed one may be live.

@@ -15,6 +15,7 @@
   import EncryptionNotice from '../features/encryption/EncryptionNotice.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
+  import type StreamChoice from '../features/streams/StreamChoice.svelte';
   import { errorMessage } from '../rest/errors';
   import { signInLink } from '../rest/link';
   import { canResume, type InterruptedCall } from '../storage/interrupted-call';
@@ -65,7 +66,9 @@
 
   const { media } = $derived(devices);
   // svelte-ignore state_referenced_locally
-  let name = $state(preview?.participant?.keepsName ? preview.participant.name : suggestedName);
+  let name = $state(
+    preview?.participant?.keepsName ? preview.participant.name : (preview?.accountName ?? suggestedName),
+  );
   let password = $state('');
   let isResuming = $state(interrupted !== undefined);
   // svelte-ignore state_referenced_locally
@@ -74,6 +77,8 @@
   let silent = $state(false);
   /** The open settings dialog, whose code is loaded on demand. */
   let settings = $state.raw<{ Dialog: typeof SettingsDialog; tab: SettingsTab } | undefined>();
+  /** The question of consent to a running stream, whose code is loaded on demand. */
+  let Choice = $state.raw<typeof StreamChoice | undefined>();
   /** The user has clicked "Join" before the call's code has loaded. */
   let isEarly = $state(false);
   const waitsAgain = $derived(call?.waitsAgain === true);
@@ -82,15 +87,29 @@
   const isWaiting = $derived(
     waitsAgain || (joining && (call?.queue !== undefined || (call?.waitingFor !== undefined && !call.canStart))),
   );
-  const keepsName = $derived(preview?.participant?.keepsName === true);
-  const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
-  const action = $derived(
-    preview?.isHost === true && !preview.isLive
-      ? text.prejoin.start
-      : listenOnly
-        ? text.prejoin.joinToListen
-        : text.prejoin.join,
+  const keepsName = $derived(preview?.participant?.keepsName === true || preview?.accountName !== undefined);
+  const denied = $derived(preview?.denied ?? []);
+  const joinsMuted = $derived(denied.includes('unmute') || denied.includes('join_unmuted'));
+  /** The user joins a webinar's audience, which needs no devices. */
+  const isOffStage = $derived(
+    denied.includes('see_attendees') && denied.includes('unmute') && denied.includes('camera'),
   );
+  /** The user is in the call on another device, or in another tab. */
+  const isConnected = $derived(preview?.participant?.isConnected === true);
+  const mayAddDevice = $derived(preview?.participant?.mayAddDevice === true && !isWaiting);
+  const listenOnly = $derived(media.camera === undefined && media.microphone === undefined && !media.opening);
+  const action = $derived.by(() => {
+    if (isConnected) return text.prejoin.switchHere;
+    if (preview?.isHost === true && !preview.isLive) return text.prejoin.start;
+    if (isOffStage) return text.prejoin.joinWebinar;
+    return listenOnly ? text.prejoin.joinToListen : text.prejoin.join;
+  });
+  const status = $derived.by(() => {
+    if (isConnected) return text.prejoin.connected;
+    if (isOffStage) return text.prejoin.webinar;
+    if (listenOnly) return text.prejoin.listenOnly;
+    return joinsMuted ? `${text.prejoin.private} ${text.prejoin.joinsMuted}` : text.prejoin.private;
+  });
 
   let nameField: HTMLInputElement | undefined = $state();
   let passwordField: HTMLInputElement | undefined = $state();
@@ -110,6 +129,15 @@
     if (starts) untrack(() => void startMeeting());
   });
 
+  // If this fails to load, the call asks.
+  $effect(() => {
+    if (call && preview?.isStreaming && !isOffStage)
+      void import('./call-code').then(async ({ streamParts }) => {
+        await streamParts.load();
+        Choice = streamParts.module?.StreamChoice;
+      });
+  });
+
   async function prepare(): Promise<void> {
     performance.clearMarks('plenary:prepared');
     const loaded = await whenLoaded.catch(() => undefined);
@@ -124,7 +152,9 @@
     // If the name is known, focus "Join": the user only has to press Enter, and the shortcuts work.
     const field = name === '' ? nameField : passwordField;
     (field ?? joinButton)?.focus({ focusVisible: field !== undefined } as FocusOptions);
-    const ready = Promise.allSettled([prepare(), media.open(interrupted?.devices)]);
+    const allowed = { ...(joinsMuted && { micOn: false }), ...(denied.includes('camera') && { cameraOn: false }) };
+    const opening = isOffStage ? media.openLater() : media.open(interrupted?.devices ?? allowed);
+    const ready = Promise.allSettled([prepare(), opening]);
     if (isResuming) void resume(ready);
   });
 
@@ -132,12 +162,20 @@
     await whenLoaded.catch(() => undefined);
     await Promise.race([ready, new Promise((resolve) => setTimeout(resolve, RESUME_WAIT_MS))]);
     // Check again, because the call's code may have taken long to load.
-    if (interrupted && canResume(interrupted, preview)) await join();
+    if (interrupted && canResume(interrupted, preview)) await join(interrupted.isSecondDevice);
     [interrupted, isResuming] = [undefined, false];
   }
 
-  async function join(event?: SubmitEvent): Promise<void> {
-    event?.preventDefault();
+  /** Joins after a click. Turning a device off here doesn't change the user's preference. */
+  function enter(event: Event, secondDevice = false): void {
+    event.preventDefault();
+    if (joining) return;
+    if (secondDevice || joinsMuted) void media.setMic(false);
+    if (secondDevice || denied.includes('camera')) void media.setCamera(false);
+    void join(secondDevice);
+  }
+
+  async function join(secondDevice = false): Promise<void> {
     if (joining) return;
     performance.mark('plenary:click-join');
     error = '';
@@ -148,7 +186,8 @@
       // Let `JoinNotice` pass the user's consent to a call that has only just loaded.
       if (isEarly) await tick();
       isEarly = false;
-      await loaded.join(displayName, needsPassword ? password : undefined);
+      loaded.expect(denied);
+      await loaded.join(displayName, needsPassword ? password : undefined, { secondDevice });
       savePrefs({ name: name.trim() });
     } catch (cause) {
       const { code } = cause as Partial<PlenaryError>;
@@ -197,7 +236,7 @@
   }
   onMount(() =>
     useShortcuts(() =>
-      isResuming
+      isResuming || isOffStage
         ? []
         : [
             { keys: ['M', 'Ctrl+D'], label: text.shortcuts.toggleMic, run: toggleMic },
@@ -214,39 +253,41 @@
 {#if isResuming}<Message title={text.connection.reconnecting} details={preview?.name ?? ''} />{:else}
   <div class="page page-frame">
     <header><Logo isLink={!joining} /></header>
-    <main>
-      <section class="preview" aria-label={text.prejoin.preview}>
-        <Preview
-          {devices}
-          {name}
-          ontogglemic={toggleMic}
-          ontogglecamera={toggleCamera}
-          onsettings={(tab) => void openSettings(tab)}
-        />
-        {#if media.cameraError && media.cameraOn}
-          <DeviceErrorNotice error={media.cameraError} onretry={() => void media.setCamera(true)} />
-        {/if}
-        {#if media.microphoneError}
-          <DeviceErrorNotice error={media.microphoneError} onretry={() => void media.setMic(true)} />
-        {/if}
-      </section>
-      <section class="devices loose-stack" aria-label={text.prejoin.devices}>
-        <DeviceSelect {media} kind="camera" />
-        <div class="microphone small-stack">
-          <DeviceSelect {media} kind="microphone" />
-          {#if media.microphone}
-            <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
-            <p class="hint">{silent ? text.prejoin.micSilent : media.micOn ? '' : text.prejoin.micMuted}</p>
+    <main class:has-devices={!isOffStage}>
+      {#if !isOffStage}
+        <section class="preview" aria-label={text.prejoin.preview}>
+          <Preview
+            {devices}
+            {name}
+            ontogglemic={toggleMic}
+            ontogglecamera={toggleCamera}
+            onsettings={(tab) => void openSettings(tab)}
+          />
+          {#if media.cameraError && media.cameraOn}
+            <DeviceErrorNotice error={media.cameraError} onretry={() => void media.setCamera(true)} />
           {/if}
-        </div>
-      </section>
-      <form onsubmit={join}>
+          {#if media.microphoneError}
+            <DeviceErrorNotice error={media.microphoneError} onretry={() => void media.setMic(true)} />
+          {/if}
+        </section>
+        <section class="devices loose-stack" aria-label={text.prejoin.devices}>
+          <DeviceSelect {media} kind="camera" />
+          <div class="microphone small-stack">
+            <DeviceSelect {media} kind="microphone" />
+            {#if media.microphone}
+              <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
+              <p class="hint">{silent ? text.prejoin.micSilent : media.micOn ? '' : text.prejoin.micMuted}</p>
+            {/if}
+          </div>
+        </section>
+      {/if}
+      <form onsubmit={enter}>
         <div hidden={isWaiting}>
           <h1 class:is-long={(preview?.name?.length ?? 0) > LONG_NAME}>
             <bdi>{preview?.name ?? text.prejoin.title}</bdi>
           </h1>
           {#if preview && !isWaiting}<MeetingFacts {preview} {recap} />{/if}
-          <p class="quiet">{listenOnly ? text.prejoin.listenOnly : text.prejoin.private}</p>
+          <p class="quiet" data-testid="prejoin-status">{status}</p>
         </div>
         <label class="field" hidden={isWaiting}>
           <span>{text.profile.name}</span>
@@ -280,7 +321,8 @@
         {/if}
         {#if !joining}<EncryptionNotice {encryption} isSetUp={preview?.e2ee !== false} />{/if}
         <!-- An answer from before the call must not replace one that was given in it. -->
-        {#if !waitsAgain}<JoinNotice recordings={call?.recordings} {meeting} {api} />{/if}
+        {#if !waitsAgain}<JoinNotice recordings={call?.recordings} {meeting} {api} asks={!isOffStage} />{/if}
+        {#if Choice && call && !waitsAgain}<Choice liveStream={call.liveStream} />{/if}
         {#if call && isWaiting}
           {#if call.queue}
             <div role="status" data-testid="queued">
@@ -315,10 +357,25 @@
             {text.prejoin.cancel}
           </button>
         {/if}
-        <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
-          {joining ? text.prejoin.joining : action}
-        </button>
-        {#if error !== ''}<p class="error-text" role="alert" data-testid="error">{error}</p>{/if}
+        {#if mayAddDevice}<p id="join-too-hint" class="field-hint">{text.prejoin.joinTooHint}</p>{/if}
+        <div class="actions control-row" hidden={isWaiting && error === ''}>
+          <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
+            {joining ? text.prejoin.joining : action}
+          </button>
+          {#if mayAddDevice}
+            <button
+              type="button"
+              class="button plain"
+              disabled={joining}
+              aria-describedby="join-too-hint"
+              data-testid="join-too"
+              onclick={(event) => enter(event, true)}
+            >
+              {text.prejoin.joinToo}
+            </button>
+          {/if}
+          {#if error !== ''}<p class="error-text" role="alert" data-testid="error">{error}</p>{/if}
+        </div>
       </form>
     </main>
     <LegalLinks />
@@ -329,15 +386,28 @@
 <style>
   main {
     display: grid;
-    grid-template-columns: minmax(0, 1.55fr) minmax(17rem, 1fr);
-    grid-template-rows: auto auto;
-    grid-template-areas: 'preview form' 'devices form';
+    grid-template-columns: minmax(0, 1fr);
+    grid-template-areas: 'form';
     align-content: center;
     gap: 1.1rem clamp(1.5rem, 5vw, 4.5rem);
     width: 100%;
-    max-width: 70rem;
+    max-width: 28rem;
     margin: 0 auto;
     padding: 1.5rem 0 3vh;
+  }
+
+  .has-devices {
+    grid-template-columns: minmax(0, 1.55fr) minmax(17rem, 1fr);
+    grid-template-areas: 'preview form' 'devices form';
+    max-width: 70rem;
+  }
+
+  .actions > * {
+    flex: auto;
+  }
+
+  .actions p {
+    flex-basis: 100%;
   }
 
   .preview,
@@ -415,9 +485,27 @@
   }
 
   @media (max-width: 820px) {
-    main {
+    .page {
+      padding-bottom: 8rem;
+    }
+
+    /* The preview would push "Join" off the screen. */
+    .actions {
+      position: fixed;
+      z-index: 1;
+      inset: auto 0 0;
+      padding: 0.75rem max(1.25rem, 50vw - 17rem) max(0.75rem, env(safe-area-inset-bottom));
+      border-top: 1px solid var(--line);
+      background: var(--ground);
+    }
+
+    /* A control that gets the focus must not end up behind it. */
+    .page :global(*) {
+      scroll-margin-bottom: 8rem;
+    }
+
+    .has-devices {
       grid-template-columns: minmax(0, 1fr);
-      grid-template-rows: auto;
       grid-template-areas: 'preview' 'form' 'devices';
       align-content: start;
       gap: 1.5rem;

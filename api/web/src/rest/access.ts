@@ -21,6 +21,8 @@ export class PageApi extends Api {
     const access = await this.withValidToken(() =>
       super.join(meeting, { ...request, rejoinToken: this.person?.token }),
     );
+    // A second device has no rejoin token, and the tab must stay the person whose device it is.
+    if (request.secondDevice === true) return access;
     const { participant, rejoinToken: token } = access;
     const person = token === undefined ? null : { participant, name: request.name, token };
     if (person !== null) rememberPerson(meeting, person, this.person, access.meetingName);

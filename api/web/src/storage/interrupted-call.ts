@@ -12,8 +12,9 @@ export interface DeviceState {
 
 export interface InterruptedCall {
   name: string;
-  /** Undefined if the user was still waiting to get in. */
+  /** Undefined if the user was still waiting to get in. For a second device, it is that of the first one. */
   participant: string | undefined;
+  isSecondDevice?: boolean;
   devices: DeviceState;
 }
 

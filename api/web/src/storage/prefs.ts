@@ -44,6 +44,8 @@ export interface Prefs {
   /** Captions are shown over the video. */
   captions: boolean;
   captionSize: CaptionSize;
+  /** Shortcuts that are a single character work. */
+  singleKeys: boolean;
 }
 
 const KEY = 'plenary.prefs';
@@ -69,6 +71,7 @@ const DEFAULTS: Prefs = {
   knockSound: true,
   captions: false,
   captionSize: 'medium',
+  singleKeys: true,
 };
 
 export function loadPrefs(): Prefs {

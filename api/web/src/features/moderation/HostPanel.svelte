@@ -1,18 +1,18 @@
 <script lang="ts">
   // The host controls: who can join, what attendees can do, and actions that affect everyone.
-  import type { ApiError, LockableSetting, PermissionName } from '@plenary/client';
+  import { isWebinar, type ApiError, type LockableSetting, type PermissionName } from '@plenary/client';
 
   import { callErrorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Switch from '../../ui/Switch.svelte';
-  import { everyoneText as words, permissionsText } from './en';
+  import { everyoneText as words } from './en';
   import type { Moderation } from './moderation.svelte';
   import type { Permissions } from './permissions.svelte';
+  import PermissionSwitches from './PermissionSwitches.svelte';
+  import { PERMISSIONS } from './presets';
 
   let { moderation, permissions }: { moderation: Moderation; permissions: Permissions } = $props();
-
-  const PERMISSIONS: PermissionName[] = ['unmute', 'share_screen', 'chat', 'share_files', 'react', 'rename', 'draw'];
 
   const requests = new Requests((error) => {
     const { status, code } = error as Partial<ApiError>;
@@ -20,16 +20,28 @@
     return needsRegularHost ? words.keptOff : callErrorMessage(error);
   });
   const { run } = requests;
-  const { hostControls } = $derived(moderation);
+  const { hostControls, seats } = $derived(moderation);
   const { settings } = $derived(permissions);
-  /** Omits permissions whose feature is disabled for the whole meeting, including hosts. */
-  const available = $derived(PERMISSIONS.filter((permission) => permissions.denial(permission) === undefined));
+  const available = $derived(PERMISSIONS.filter(isAvailable));
   /** An acting host can turn the waiting room on, but not off. */
   const isWaitingRoomFixed = $derived(settings.waiting_room && !permissions.isRegularHost);
   const isLocked = (setting: LockableSetting): boolean => settings.policy?.locked.includes(setting) === true;
   const locksWaitingRoom = $derived(settings.waiting_room && isLocked('waiting_room_enabled'));
   /** Confirms an action whose effect is not visible in this panel. */
   let confirmation = $state('');
+
+  /** False if the permission's feature is disabled for the whole meeting, including hosts. */
+  function isAvailable(permission: PermissionName): boolean {
+    // Encryption needs everyone to know everyone.
+    if (permission === 'see_attendees') return !moderation.isEncrypted;
+    return permissions.denial(permission === 'join_unmuted' ? 'unmute' : permission) === undefined;
+  }
+
+  async function setLimit({ currentTarget: field }: { currentTarget: HTMLInputElement }): Promise<void> {
+    // An invalid number stays, so that the browser's explanation makes sense.
+    if (field.reportValidity() && !(await run(hostControls.setLimit(Number(field.value)))))
+      field.value = String(seats.limit);
+  }
 
   async function act(request: Promise<void>, done: string): Promise<void> {
     confirmation = '';
@@ -92,17 +104,37 @@
     onchange={(on) => run(hostControls.setWaitingRoom(on))}
   />
   <Switch label={words.sound} on={moderation.sound} testid="knock-sound" onchange={playSound} />
+  {#if seats.limit !== undefined}
+    <label class="limit flex-row">
+      <span>
+        <span id="host-limit-name">{words.limit}</span>
+        <small class="quiet" id="host-limit-hint">{words.seats(seats.taken, seats.limit)} {words.limitHint}</small>
+      </span>
+      <input
+        type="number"
+        class="text-input"
+        required
+        min="1"
+        max={seats.highest}
+        value={seats.limit}
+        readonly={!permissions.isRegularHost}
+        aria-labelledby="host-limit-name"
+        aria-describedby="host-limit-hint"
+        data-testid="host-limit"
+        onchange={(event) => void setLimit(event)}
+      />
+    </label>
+  {/if}
 </section>
 <section role="group" aria-labelledby="host-permissions">
   <h3 class="panel-hint" id="host-permissions">{words.attendeesCan}</h3>
-  {#each available as permission (permission)}
-    <Switch
-      label={permissionsText.names[permission]}
-      on={!settings.denied.includes(permission)}
-      testid="permit-{permission}"
-      onchange={(on) => run(hostControls.permit(permission, on))}
-    />
-  {/each}
+  <PermissionSwitches
+    names={available}
+    denied={settings.denied}
+    locked={settings.policy?.locked}
+    hints={isWebinar(settings) ? { see_attendees: words.revealsLeft } : {}}
+    onchange={(permission, isGranted) => run(hostControls.permit(permission, isGranted))}
+  />
   <p class="quiet">{words.exceptions}</p>
 </section>
 {#if !settings.disabled.includes('chat')}
@@ -152,6 +184,22 @@
 
   .field {
     margin-bottom: 0.5rem;
+  }
+
+  .limit {
+    justify-content: space-between;
+    gap: 0.8rem;
+  }
+
+  .limit small {
+    display: block;
+    font-size: 0.82rem;
+    line-height: 1.35;
+  }
+
+  .limit input {
+    flex: none;
+    width: 6.5rem;
   }
 
   .button {

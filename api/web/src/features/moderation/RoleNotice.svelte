@@ -12,8 +12,9 @@
   const sentence = ({ member, now }: RoleChange): string => {
     const self = member.id === roster.selfId;
     if (now === 'none') return self ? rolesText.lost : '';
-    // A returning host needs no notice of their own return.
-    if (now === 'returned') return roster.self?.role === 'host' ? '' : rolesText.returned;
+    // A returning host needs no notice of their own absence or return.
+    if (roster.self?.role === 'host' && (now === 'returned' || (now === 'acting_host' && !self))) return '';
+    if (now === 'returned') return rolesText.returned;
     return self ? rolesText.self[now] : rolesText.other[now](roster.nameOf(member));
   };
 

@@ -2,6 +2,7 @@
   // The people in the waiting room. Hosts can admit them, deny them entry or send them a message.
   import { Requests } from '../../rest/requests.svelte';
   import IconButton from '../../ui/IconButton.svelte';
+  import { returnFocus } from '../../ui/keep-focus';
   import Section from '../../ui/Section.svelte';
   import GuestMark from '../participants/GuestMark.svelte';
   import type { Roster } from '../participants/roster.svelte';
@@ -10,6 +11,11 @@
 
   let { moderation, roster }: { moderation: Moderation; roster: Roster } = $props();
 
+  /** How many rows are shown at first, and added at a time. Hundreds would block the page. */
+  const PAGE = 20;
+
+  let shown = $state(PAGE);
+  const rows = $derived(moderation.waitingRoom.slice(0, shown));
   let message = $state('');
   let field: HTMLInputElement | undefined = $state();
   const requests = new Requests();
@@ -26,19 +32,21 @@
 </script>
 
 <Section title={waitingText.title(moderation.waiting)} testid="waiting-room">
+  {#if moderation.admissibleCount > 1}
+    <button
+      type="button"
+      class="button plain small all"
+      data-testid="admit-all"
+      onclick={() => void run(moderation.admitAll())}
+    >
+      {waitingText.admitAll}
+    </button>
+  {/if}
   <ul class="bare-list inset-focus" aria-label={waitingText.title(moderation.waiting)}>
-    {#each moderation.waitingRoom as person (person.id)}
+    {#each rows as person (person.id)}
       {@const name = roster.nameOf(person)}
       <li class="flex-row" data-participant={person.id}>
         <span class="name wrap-text"><bdi>{roster.unmarkedNameOf(person)}</bdi> <GuestMark {person} /></span>
-        <button
-          type="button"
-          class="button plain small"
-          aria-label={waitingText.deny(name)}
-          onclick={() => void run(hostControls.deny([person.id]))}
-        >
-          {hostsText.deny(name, 1)}
-        </button>
         {#if moderation.mayAdmit(person)}
           <button
             type="button"
@@ -49,19 +57,29 @@
             {hostsText.admit(1)}
           </button>
         {/if}
+        <button
+          type="button"
+          class="button plain small"
+          aria-label={waitingText.deny(name)}
+          onclick={() => void run(hostControls.deny([person.id]))}
+        >
+          {hostsText.deny(name, 1)}
+        </button>
       </li>
     {/each}
   </ul>
-  {#if moderation.moreWaiting > 0}<p class="panel-hint">{waitingText.more(moderation.moreWaiting)}</p>{/if}
-  {#if moderation.admissibleCount > 1}
+  {#if rows.length < moderation.waitingRoom.length}
     <button
       type="button"
       class="button plain small all"
-      data-testid="admit-all"
-      onclick={() => void run(moderation.admitAll())}
+      data-testid="more-waiting"
+      onclick={() => (shown += PAGE)}
+      {@attach returnFocus}
     >
-      {waitingText.admitAll}
+      {waitingText.more(moderation.waiting - rows.length)}
     </button>
+  {:else if moderation.moreWaiting > 0}
+    <p class="panel-hint">{waitingText.more(moderation.moreWaiting)}</p>
   {/if}
   {#if moderation.message}
     <p class="message flex-row panel-hint" data-testid="waiting-message">

@@ -22,3 +22,9 @@ it('says what the hosts do not allow to attendees', () => {
   expect(denialOf('unmute', settings, host)).toBeUndefined();
   expect(denialOf('camera', settings, attendee)).toBeUndefined();
 });
+
+it('lets an attendee turn on a forbidden camera only at the request of a host', () => {
+  const settings = { ...OPEN_SETTINGS, denied: ['camera' as const] };
+  expect(denialOf('camera', settings, attendee)).toBe("The host doesn't let attendees turn on their camera.");
+  expect(denialOf('camera', settings, { ...attendee, may_use_camera: true })).toBeUndefined();
+});

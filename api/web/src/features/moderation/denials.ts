@@ -10,8 +10,8 @@ import {
 
 import { missingText, permissionsText } from './en';
 
-/** An action in a meeting. `camera` and `raise_hand` need no permission, but the meeting can disable them. */
-export type Ability = PermissionName | 'camera' | 'raise_hand';
+/** An action in a meeting. `raise_hand` needs no permission, but the meeting can disable it. */
+export type Ability = Exclude<PermissionName, 'join_unmuted' | 'see_attendees'> | 'raise_hand';
 
 /** The meeting feature that each action requires, even for hosts. */
 const FEATURES = {
@@ -28,7 +28,7 @@ export function denialOf(ability: Ability, settings: MeetingSettings, member: Me
   if (ability === 'raise_hand') return settings.disabled.includes('hand_raise') ? permissionsText.noHands : undefined;
   const feature = ability in FEATURES ? FEATURES[ability as keyof typeof FEATURES] : undefined;
   if (feature !== undefined && settings.disabled.includes(feature)) return missingText[feature];
-  return ability === 'camera' || isPermitted(ability, settings, member) ? undefined : permissionsText.denied[ability];
+  return isPermitted(ability, settings, member) ? undefined : permissionsText.denied[ability];
 }
 
 /** Whether two participants may exchange private messages. */

@@ -1,7 +1,7 @@
 // English texts for hosts, permissions and the waiting room.
 import type { SourceName } from '@plenary/client';
 
-import { counted, number, plural } from '../../text/english';
+import { counted, number, people, plural } from '../../text/english';
 import { translated } from '../../text/translation';
 
 /** The entries of a participant's menu. */
@@ -29,16 +29,20 @@ export const menuText = translated('menu', {
 export const permissionsText = translated('permissions', {
   names: {
     unmute: 'Unmute themselves',
+    camera: 'Turn on their camera',
     share_screen: 'Share their screen',
     chat: 'Send chat messages',
     react: 'Send reactions',
     rename: 'Rename themselves',
     share_files: 'Share files',
     draw: 'Draw on whiteboards and shared screens',
+    see_attendees: 'See other attendees',
+    join_unmuted: 'Mute people when they join',
   },
   notPossible: 'Not available',
   denied: {
     unmute: "The host doesn't let attendees unmute. Raise your hand to ask to speak.",
+    camera: "The host doesn't let attendees turn on their camera.",
     share_screen: "The host doesn't let attendees share their screen.",
     chat: "The host doesn't let attendees send chat messages.",
     react: "The host doesn't let attendees send reactions.",
@@ -64,9 +68,15 @@ export const everyoneText = translated('everyone', {
   waitingRoomHint: "People who aren't invited wait until a host admits them.",
   lockedByPolicy: 'Locked by your organisation.',
   waitingRoomFixed: "As the acting host, you can't turn the waiting room off.",
+  limit: 'Participant limit',
+  limitHint: 'Hosts can always join.',
+  /** `taken` and `limit` are numbers of people. */
+  seats: (taken: number, limit: number) => `${number(taken)} of ${number(limit)}.`,
   sound: 'Play a sound when someone is waiting',
   attendeesCan: 'Attendees can',
-  exceptions: 'Hosts, co-hosts and presenters can always do these things.',
+  exceptions: 'Hosts, co-hosts and presenters can always do these things. Everyone can talk in breakout rooms.',
+  /** The hint of "See other attendees" in a webinar. */
+  revealsLeft: 'Attendees will also see who has already left.',
   chat: 'Chat',
   privateChat: 'Attendees can message privately',
   privateChats: { everyone: 'Everyone', hosts: 'Hosts only' },
@@ -122,6 +132,8 @@ export const hostsText = translated('hosts', {
     others === 0 ? `${name} wants to join.` : `${name} and ${counted(others, 'other')} want to join.`,
   admit: (people: number) => (people === 1 ? 'Admit' : 'Admit all'),
   showAll: 'Show all',
+  full: (limit: number) => `The meeting is full (${people(limit)}). Others can't join.`,
+  raiseLimit: (limit: number) => `Allow ${number(limit)}`,
   deny: (name: string, people: number) => (people === 1 ? 'Deny' : `Deny ${name}`),
   turnedOff: {
     microphone: 'The host muted you.',

@@ -1,6 +1,7 @@
 import { screen, within } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
+import { FakeTrack } from '../../../../client/src/testing/fake-track';
 import { joinAs, MEETING, push, setMember, setSettings } from '../../testing/call';
 import { click, clickRole, fill, hasFocus, isGone, press, shows, textsOf, user } from '../../testing/page';
 import { server } from '../../testing/server';
@@ -170,4 +171,55 @@ it("doesn't offer a guest the roles that the policy forbids", async () => {
   await user.click(menuOf('Cyd'));
   await shows('action-make-presenter', 'Make presenter');
   expect(offered()).toEqual([0, 0, 1]);
+});
+
+it('mutes people on entry, and keeps what the policy has locked', async () => {
+  const call = await joinAs('host');
+  await setSettings({ denied: ['rename'], policy: { rights: ['host'], locked: ['attendee_permissions.rename'] } });
+  call.openPanel = 'host';
+  await click('permit-rename', 'permit-join_unmuted');
+  expect(await server.received(`PATCH ${MEETING}`)).toEqual({ attendee_permissions: { join_unmuted: false } });
+  await setSettings({ denied: ['unmute'] });
+  await click('permit-join_unmuted');
+  expect(screen.getByTestId<HTMLInputElement>('permit-join_unmuted').checked).toBe(true);
+});
+
+it('removes the notice of a mute after a while, but keeps a request to unmute', async () => {
+  await joinAs('attendee');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  for (const muted of [true, false]) {
+    await push({ type: 'mute', source: 'microphone', muted });
+    expect(textsOf('asked')).toHaveLength(1);
+    await vi.advanceTimersByTimeAsync(8000);
+    expect(textsOf('asked')).toHaveLength(muted ? 0 : 1);
+  }
+  vi.useRealTimers();
+});
+
+it('removes a request to unmute when the user does so', async () => {
+  const { devices } = await joinAs('attendee');
+  await push({ type: 'mute', source: 'microphone', muted: false });
+  await shows('asked', 'asking you to unmute');
+  Object.assign(devices.media, { microphone: new FakeTrack('audio').asTrack(), micOn: true });
+  await isGone('asked');
+});
+
+it("doesn't tell a host that the host is away", async () => {
+  const { notices } = await joinAs('host');
+  const show = vi.spyOn(notices, 'show');
+  await setMember('Ada', { role: 'co_host', acting_host: true });
+  expect(show).not.toHaveBeenCalled();
+});
+
+it('lists a long waiting room in parts, and admits all of it', async () => {
+  const call = await joinAs('host');
+  call.moderation.sound = false;
+  await pushWaiting(...Array.from({ length: 30 }, (_, number) => `Student${number}`));
+  call.openPanel = 'people';
+  await shows('more-waiting', 'and 10 more');
+  expect(textsOf('waiting-room', 'li')).toHaveLength(20);
+  await click('admit-all');
+  expect(await server.received(`POST ${MEETING}/waiting-room/admit`)).toHaveProperty('participant_ids.length', 30);
+  await click('more-waiting');
+  expect(textsOf('waiting-room', 'li')).toHaveLength(30);
 });

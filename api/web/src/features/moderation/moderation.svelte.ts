@@ -14,6 +14,7 @@ import { SvelteSet } from 'svelte/reactivity';
 import { loadPrefs, savePrefs } from '../../storage/prefs';
 import { playKnock } from './knock';
 import { Knocks } from './knocks';
+import { Seats } from './seats.svelte';
 
 export class Moderation {
   /** People in the waiting room, longest waiting first; empty unless the user is a host. */
@@ -36,9 +37,11 @@ export class Moderation {
   readonly #knocks = new Knocks(() => this.sound && playKnock());
 
   readonly hostControls: HostControls;
+  readonly seats: Seats;
 
   constructor(private readonly meeting: Meeting) {
     this.hostControls = meeting.hostControls;
+    this.seats = new Seats(meeting);
     meeting.on('joined', () => this.#reset());
     meeting.on('mute', ({ source, muted }) => {
       // The user has no switch of its own for the sound of a screen: it follows the microphone.
@@ -53,6 +56,10 @@ export class Moderation {
   /** The number of people in the waiting room. */
   get waiting(): number {
     return this.waitingRoom.length + this.moreWaiting;
+  }
+
+  get isEncrypted(): boolean {
+    return this.meeting.encryption !== undefined;
   }
 
   /** Those who wait, and whom the policy lets the user admit. */

@@ -7,7 +7,15 @@
   import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
-  let { recordings, meeting, api }: { recordings: RecordingState | undefined; meeting: string; api: Api } = $props();
+  interface Props {
+    recordings: RecordingState | undefined;
+    meeting: string;
+    api: Api;
+    /** False for a webinar's audience, who are asked only when they go on stage. */
+    asks: boolean;
+  }
+
+  let { recordings, meeting, api, asks }: Props = $props();
 
   /** The interval for checking whether a recording has started in the meantime. */
   const EVERY_MS = 15_000;
@@ -18,9 +26,10 @@
   const id = meeting;
   let notice = $state.raw<RecordingNotice | undefined>();
   let choice = $state(loadConsent(id));
+  const title = $derived(notice?.isActive ? words.active : notice?.liveCaptions ? words.captions : words.later);
 
   // If the user makes no choice here, they are asked for consent in the meeting.
-  $effect(() => recordings?.prepareAnswer(notice?.consentNeeded === true ? choice : undefined));
+  $effect(() => recordings?.prepareAnswer(asks && notice?.consentNeeded === true ? choice : undefined));
 
   onMount(() => {
     const look = async (): Promise<void> => {
@@ -39,9 +48,11 @@
 </script>
 
 <div role="status">
-  {#if notice?.consentNeeded}
+  {#if notice?.consentNeeded && !asks}
+    <p data-testid="recording-notice">{title}</p>
+  {:else if notice?.consentNeeded}
     <fieldset class="outlined" data-testid="recording-notice">
-      <legend>{notice.isActive ? words.active : notice.liveCaptions ? words.captions : words.later}</legend>
+      <legend>{title}</legend>
       <label class="control-label">
         <input
           type="radio"

@@ -82,25 +82,30 @@
       {#each audiences as one (one)}
         <label>
           <input type="radio" name="audience" value={one} data-testid="audience-{one}" bind:group={audience} />
-          <span>{words.audiences[one].name}<small class="quiet">{words.audiences[one].hint}</small></span>
+          <span>
+            {words.audiences[one].name}
+            <small class="quiet" class:visually-hidden={one !== audience}>{words.audiences[one].hint}</small>
+          </span>
         </label>
       {/each}
     </fieldset>
-    <AccessField
-      label={words.audienceAccess}
-      levels={SHARE_LEVELS}
-      {isComposed}
-      testid="share-access"
-      bind:value={() => access, (level) => (chosen = level)}
-    />
-    <label class="field">
-      <span>{words.expiry}</span>
-      <select data-testid="share-expiry" bind:value={expiry}>
-        {#if share?.expires_at}<option value={share.expires_at}>{dateTime(share.expires_at)}</option>{/if}
-        {#each DAYS as days (days)}<option value={days}>{words.inDays(days)}</option>{/each}
-        <option value={null}>{words.never}</option>
-      </select>
-    </label>
+    <div class="terms">
+      <AccessField
+        label={words.audienceAccess}
+        levels={SHARE_LEVELS}
+        {isComposed}
+        testid="share-access"
+        bind:value={() => access, (level) => (chosen = level)}
+      />
+      <label class="field">
+        <span>{words.expiry}</span>
+        <select data-testid="share-expiry" bind:value={expiry}>
+          {#if share?.expires_at}<option value={share.expires_at}>{dateTime(share.expires_at)}</option>{/if}
+          {#each DAYS as days (days)}<option value={days}>{words.inDays(days)}</option>{/each}
+          <option value={null}>{words.never}</option>
+        </select>
+      </label>
+    </div>
     <small class="quiet">{words.nothingElse} {words.noEmail}</small>
   {/if}
   <p role="status" class:visually-hidden={share === null && !wasStopped} data-testid="share-state">
@@ -176,6 +181,18 @@
 
   [role='status'] {
     font-weight: 600;
+  }
+
+  .terms {
+    display: grid;
+    align-items: start;
+    gap: 0.8rem;
+  }
+
+  @media (min-width: 560px) {
+    .terms {
+      grid-template-columns: minmax(0, 3fr) minmax(0, 2fr);
+    }
   }
 
   .link input {

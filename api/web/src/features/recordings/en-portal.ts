@@ -103,6 +103,8 @@ export const recordingsText = translated('recordings', {
   deletedOn: (date: string) => `Will be deleted on ${date}`,
 
   player: {
+    /** For screen readers. The slide's text follows. */
+    slide: (page: number) => `Slide ${number(page)}:`,
     label: 'Player',
     play: 'Play',
     pause: 'Pause',

@@ -49,14 +49,6 @@
       <button type="button" class="button plain small" data-testid="copy-embed" onclick={() => void embed.copy(code)}>
         {embed.isCopied ? words.copied : words.embed}
       </button>
-      <ConfirmButton
-        label={words.revoke}
-        question={words.revokeQuestion}
-        confirm={words.revoke}
-        testid="revoke-link"
-        confirmtestid="confirm-revoke-link"
-        onconfirm={() => void change(client.revokeLink().then(() => null))}
-      />
     {:else}
       <button
         type="button"
@@ -68,5 +60,18 @@
       </button>
     {/if}
   </div>
+  {#if link}
+    <!-- In the row above, it would move when a label changes to "Copied". -->
+    <div class="control-row" aria-live="polite">
+      <ConfirmButton
+        label={words.revoke}
+        question={words.revokeQuestion}
+        confirm={words.revoke}
+        testid="revoke-link"
+        confirmtestid="confirm-revoke-link"
+        onconfirm={() => void change(client.revokeLink().then(() => null))}
+      />
+    </div>
+  {/if}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </section>

@@ -6,10 +6,12 @@
   import type { StreamState } from './streams.svelte';
   import { texts } from './texts';
 
-  let { liveStream, notices }: { liveStream: StreamState; notices: Notices } = $props();
+  /** `waits`: another question is open, and this one follows it. */
+  let { liveStream, notices, waits }: { liveStream: StreamState; notices: Notices; waits: boolean } = $props();
 
   const words = texts.consent;
   const requests = new Requests();
+  let showsDetails = $state(false);
   const failed = $derived(
     liveStream.current?.targets.flatMap(({ status, server }) => (status === 'failed' ? server : [])).join(', '),
   );
@@ -25,9 +27,15 @@
   }
 </script>
 
-{#if liveStream.notice?.consent_needed}
+{#if liveStream.asks && !waits}
   <div class="banner" role="dialog" tabindex="-1" aria-label={words.question} data-testid="stream-question">
-    <p>{words.question} <small class="quiet">{words.hint}</small></p>
+    <p>
+      {words.question}
+      <button type="button" class="details" aria-expanded={showsDetails} onclick={() => (showsDetails = !showsDetails)}>
+        {words.details}
+      </button>
+      <small class="quiet" class:folded={!showsDetails}>{words.hint}</small>
+    </p>
     <!-- Both answers are equally prominent. -->
     <button type="button" data-testid="stream-agree" onclick={() => void answer(true)}>{words.agree}</button>
     <button type="button" data-testid="stream-decline" onclick={() => void answer(false)}>{words.decline}</button>
@@ -40,7 +48,27 @@
     display: block;
   }
 
-  .banner button {
+  .banner > button {
     background: var(--line);
+  }
+
+  .details {
+    display: none;
+    /* A large touch target that doesn't make the line taller. */
+    min-height: 32px;
+    margin-block: -8px;
+    padding: 0;
+    color: var(--accent);
+  }
+
+  /* On a phone, the explanation would cover much of the video. */
+  @media (max-width: 560px), (max-height: 480px) {
+    .folded {
+      display: none;
+    }
+
+    .details {
+      display: inline-block;
+    }
   }
 </style>

@@ -3,6 +3,7 @@
 export const consentText = {
   question: 'This meeting is being streamed live. Do you want to be in the stream?',
   hint: 'Your voice, video, shared screen, name and captions may become public.',
+  details: 'Details',
   agree: 'Include me',
   decline: 'Leave me out',
   agreed: "You're in the live stream.",

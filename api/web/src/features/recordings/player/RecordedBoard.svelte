@@ -1,6 +1,7 @@
 <script lang="ts">
   // A recorded whiteboard as it was at the playback position.
-  import { boardAfter, linesUntil, type Board, type Line } from './timeline';
+  import { recordingsText } from '../en-portal';
+  import { boardAfter, linesUntil, slideOf, type Board, type Line } from './timeline';
 
   interface Props {
     lines: readonly Line[];
@@ -18,6 +19,7 @@
   let drawn: number | undefined = $state();
   const count = $derived(linesUntil(lines, position));
   const board = $derived(boardAfter(lines.slice(0, count)));
+  const slide = $derived(slideOf(board));
   let wanted: Board | undefined;
   let isDrawing = false;
 
@@ -47,6 +49,9 @@
 <div role="img" aria-label={label} data-testid="recorded-whiteboard" data-elements={drawn}>
   <canvas width={WIDTH} height={HEIGHT} bind:this={canvas}></canvas>
 </div>
+{#if slide}
+  <p class="visually-hidden" data-testid="recorded-slide">{recordingsText.player.slide(slide.page)} {slide.text}</p>
+{/if}
 
 <style>
   div,
