@@ -348,7 +348,7 @@ export class Api {
       signedIn: data.signed_in === true,
       isKnown: data.is_known !== false,
       participant,
-      ...(data.denied && { denied: data.denied }),
+      ...(data.denied && { denied: data.denied.filter((name) => name !== undefined) }),
       ...(typeof data.account_name === 'string' && { accountName: data.account_name }),
       code: data.code,
       needsAccount: data.needs_account === true,
