@@ -22,7 +22,7 @@
 
   $effect(() => {
     // An open microphone lifts the block too.
-    void [call.streams, call.devices.media.microphone];
+    void [call.streams, call.sound.isHere, call.devices.media.microphone];
     // In a later task, when the slots have their elements.
     const timer = setTimeout(play);
     return () => clearTimeout(timer);

@@ -20,4 +20,5 @@
 <BreakoutAnnouncements {breakouts} />
 <RoleNotice {roster} {notices} />
 <SpotlightNotice {roster} {notices} />
-<MutedHint {devices} {permissions} {notices} />
+<!-- A silent device hears the user talk into the other one. -->
+{#if call.sound.isHere}<MutedHint {devices} {permissions} {notices} />{/if}

@@ -1,5 +1,7 @@
 <script lang="ts">
   // The notices that need attention until they are resolved.
+  import { canModerate } from '@plenary/client';
+
   import HelpRequest from '../features/breakouts/HelpRequest.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
@@ -10,15 +12,21 @@
   import ScreenErrorBanner from './devices/ScreenErrorBanner.svelte';
   import { streamParts } from './dialogs';
   import ReconnectBanner from './ReconnectBanner.svelte';
+  import { stageParts } from './stage/parts';
 
   let { call }: { call: Call } = $props();
 
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
+  const parts = $derived(stageParts.module);
   const StreamPrompts = $derived(streamParts.module?.StreamPrompts);
 
   // Load it at the join, because the page can outlive its node. A stream tries again after a failure.
   $effect(() => {
     if (call.liveStream.current !== undefined || call.isJoined) void streamParts.load();
+  });
+  $effect(() => {
+    // Try again if the prefetch has failed.
+    if (call.isJoined && parts === undefined) void stageParts.load();
   });
 </script>
 
@@ -30,13 +38,16 @@
   />
 {/if}
 {#if call.isJoined}<BlockedSound {call} />{/if}
+{#if parts}<parts.StagePrompts webinar={call.webinar} {roster} {notices} />{/if}
 <ConsentQuestion {recordings} {notices} hasLiveCaptions={captions.isLive} />
 <div role="status">
-  {#if StreamPrompts}<StreamPrompts liveStream={call.liveStream} {notices} />{/if}
+  {#if StreamPrompts}<StreamPrompts liveStream={call.liveStream} {notices} waits={recordings.asks} />{/if}
 </div>
+{#if parts && canModerate(roster.self)}<parts.LeftOutWarning {call} />{/if}
 <HostPrompts
   {moderation}
   {devices}
+  media={devices.media}
   {roster}
   {permissions}
   showsPeople={call.openPanel === 'people'}

@@ -2,7 +2,7 @@
   // Connects a call to the device it runs on: the wake lock, the browser's call controls, picture-in-picture, and
   // notices about changes that the user didn't make.
   import { handleCallActions, keepScreenOn, showCallState } from '@plenary/client';
-  import { onMount } from 'svelte';
+  import { onMount, untrack } from 'svelte';
 
   import { text } from '../text';
   import type { Call } from './call.svelte';
@@ -24,6 +24,12 @@
     }),
   );
   $effect(() => showCallState({ microphone: media.isOn('microphone'), camera: media.isOn('camera') }));
+
+  // Until the roster has arrived, a second device that was reloaded doesn't know whether it had the sound.
+  const isSilent = $derived(call.roster.self !== undefined && !call.sound.isHere);
+  $effect(() => {
+    if (isSilent) untrack(() => void devices.setMic(false));
+  });
 
   onMount(() => {
     media.onswitch = (kind, name) =>

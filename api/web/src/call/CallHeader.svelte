@@ -2,6 +2,7 @@
   // The meeting's name and state, above the call.
   import EncryptionBadge from '../features/encryption/EncryptionBadge.svelte';
   import CopyLink from '../features/meetings/CopyLink.svelte';
+  import { peopleText } from '../features/participants/en';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import LiveIndicator from '../features/streams/LiveIndicator.svelte';
   import { text } from '../text';
@@ -12,7 +13,9 @@
   let { call }: { call: Call } = $props();
 
   const { recordings, roster } = $derived(call);
-  const count = $derived(text.call.count(roster.count, roster.audience));
+  /** A webinar's attendees aren't told how many they are. */
+  const hasCount = $derived(!call.webinar.isAttendee);
+  const count = $derived(hasCount ? text.call.count(roster.count, roster.audience) : peopleText.title);
 </script>
 
 <header class="flex-row" data-region>
@@ -31,7 +34,7 @@
     aria-expanded={call.openPanel === 'people'}
     title={count}
     data-testid="people"
-    data-count={text.call.countShort(roster.count, roster.audience)}
+    data-count={hasCount ? text.call.countShort(roster.count, roster.audience) : undefined}
     onclick={() => call.togglePanel('people')}
   >
     <Icon name="people" size={20} />
@@ -79,7 +82,7 @@
     font-variant-numeric: tabular-nums;
   }
 
-  .people::after {
+  .people[data-count]::after {
     content: attr(data-count);
   }
 

@@ -5,12 +5,19 @@
   import type { Call } from './call.svelte';
   import AudioOnlyBanner from './devices/AudioOnlyBanner.svelte';
   import SharingBanner from './devices/SharingBanner.svelte';
+  import { stageParts } from './stage/parts';
 
   let { call }: { call: Call } = $props();
 
-  const { breakouts, devices, roster } = $derived(call);
+  const { breakouts, devices, moderation, notices, roster, webinar } = $derived(call);
+  const parts = $derived(stageParts.module);
+  const asksForConsent = $derived(call.recordings.asks || call.liveStream.asks);
 </script>
 
 <BreakoutBar {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
 {#if devices.screen.video}<SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
 <AudioOnlyBanner {devices} />
+{#if parts}
+  <parts.SoundBanner sound={call.sound} />
+  <parts.StageBanner {webinar} {roster} {devices} {moderation} {notices} waits={asksForConsent} />
+{/if}

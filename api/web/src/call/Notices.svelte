@@ -61,8 +61,8 @@
     overflow: hidden;
     overflow-wrap: anywhere;
     -webkit-box-orient: vertical;
-    -webkit-line-clamp: 3;
-    line-clamp: 3;
+    -webkit-line-clamp: var(--lines, 3);
+    line-clamp: var(--lines, 3);
   }
 
   small {

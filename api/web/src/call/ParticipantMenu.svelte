@@ -10,9 +10,10 @@
   let { call, member }: { call: Call; member: Member } = $props();
 </script>
 
+<!-- Everyone who has a tile can be pinned, so their entries are needed only once the menu opens. -->
 <ActionMenu
   notices={call.notices}
   label={menuText.of(call.roster.nameOf(member))}
-  actions={actionsFor(call, member)}
+  actions={call.webinar.isInAudience(member) ? actionsFor(call, member) : () => actionsFor(call, member)}
   testids={{ button: 'menu', menu: 'participant-menu' }}
 />

@@ -1,6 +1,6 @@
 <script lang="ts">
   // Asks for more of a large roster while the call needs it. Lists of people ask for themselves.
-  import { canModerate } from '@plenary/client';
+  import { canModerate, otherDeviceOf } from '@plenary/client';
 
   import type { Call } from './call.svelte';
   import { MAX_TILES } from './stage/tiles';
@@ -10,11 +10,13 @@
   /** The current page and the next one. */
   const PAGES_AHEAD = 2;
 
-  const { chat, roster, view } = $derived(call);
+  const { chat, roster, view, webinar } = $derived(call);
   /** Hosts, co-hosts, shared screens and the user are always listed. */
   const mayDropOut = (id: string): boolean => id !== roster.selfId && !canModerate(roster.participants.get(id));
+  // The first part of a webinar's roster has the stage and the oldest hands, which is enough for its hosts.
   const needsAll = $derived(
-    canModerate(roster.self) ||
+    (canModerate(roster.self) && !webinar.isWebinar) ||
+      (roster.self?.role === 'attendee' && otherDeviceOf(roster.self) !== undefined) ||
       call.openPanel === 'breakouts' ||
       (chat.to !== undefined && mayDropOut(chat.to)) ||
       call.tiles.some(

@@ -1,9 +1,12 @@
 // The reactive state of a call. It creates each feature's state on top of the client library's `Meeting`. Only pages
 // and the code in this folder take a `Call`; features take their own state.
 import {
+  firstDeviceOf,
   Meeting,
+  OPEN_SETTINGS,
   type Api,
   type Close,
+  type PermissionName,
   type Phase,
   type QueuePlace,
   type ReceivedSlot,
@@ -32,6 +35,7 @@ import { QuestionState } from '../features/questions/questions.svelte';
 import { ReactionState } from '../features/reactions/reactions.svelte';
 import { RecordingState } from '../features/recordings/recordings.svelte';
 import { StreamState } from '../features/streams/streams.svelte';
+import { WebinarState } from '../features/webinars/webinar.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { staySignedIn } from '../rest/activity';
 import type { InterruptedCall } from '../storage/interrupted-call';
@@ -42,6 +46,7 @@ import type { Submenu } from './bar/more-menu';
 import { DeviceControls } from './devices/controls.svelte';
 import type { SettingsTab } from './devices/settings-tab';
 import type { DeviceSetup } from './devices/setup';
+import { SoundState } from './devices/sound.svelte';
 import type { DialogName } from './dialogs';
 import { Floating } from './floating/floating.svelte';
 import { explainMediaProblem } from './media-problem';
@@ -81,17 +86,19 @@ export class Call {
   activityTab = $state<ActivityTab>('polls');
   tiles = $derived.by(() => {
     const { open } = this.whiteboards;
-    const { participants, selfId } = this.roster;
+    const [{ staged }, { selfId }] = [this.webinar, this.roster];
     // The local screen disappears immediately when the user stops sharing, before the server has confirmed that.
     const isSharing = this.devices.screen.video !== undefined;
-    return [...(open === undefined ? [] : [whiteboardTile(open)]), ...tilesOf(participants, selfId, isSharing)];
+    return [...(open === undefined ? [] : [whiteboardTile(open)]), ...tilesOf(staged, selfId, isSharing)];
   });
   readonly notices = new Notices();
   readonly view = new View();
   /** Picture-in-picture. */
   readonly floating = new Floating(this, this.notices);
+  readonly sound: SoundState = new SoundState(this);
   readonly roster: Roster;
   readonly permissions: Permissions;
+  readonly webinar: WebinarState;
   readonly devices: DeviceControls;
   readonly reactions: ReactionState;
   readonly moderation: Moderation;
@@ -124,17 +131,21 @@ export class Call {
     this.roster = new Roster(this.meeting, () => [
       // Reserve "Everyone", so that a participant with that name isn't mistaken for the chat's public recipient.
       { id: EVERYONE, name: chatText.everyone },
-      // Senders may be missing from a partial roster. They come first, so that current names win.
-      ...(this.roster.isPartial ? this.chat.messages : []).map((one) => ({
+      // Senders may be missing from a partial roster or a webinar's. They come first, so that current names win.
+      ...(this.roster.isPartial || this.webinar.isWebinar ? this.chat.messages : []).map((one) => ({
         id: one.participant_id,
         name: one.participant_name,
       })),
-      ...this.breakouts.everyone.values(),
+      ...[...this.breakouts.everyone.values()].filter((member) => firstDeviceOf(member) === undefined),
       ...this.moderation.waitingRoom,
       ...this.moderation.blocked,
     ]);
     this.permissions = new Permissions(this.meeting, this.roster, this.notices, api);
-    this.devices = new DeviceControls(this.meeting, setup, this.permissions, () => void endAway(this.meeting));
+    this.webinar = new WebinarState(this.meeting, this.roster, this.permissions);
+    this.devices = new DeviceControls(this.meeting, setup, this.permissions, (kind) => {
+      void endAway(this.meeting);
+      if (kind === 'microphone') void this.sound.take();
+    });
     this.reactions = new ReactionState(this.meeting, this.permissions);
     this.encryption = encryption;
     encryption.follow(this.meeting);
@@ -170,14 +181,21 @@ export class Call {
     this.#follow();
   }
 
+  /** Starts with the preview's restrictions. The settings arrive only after the join, and the page would flicker. */
+  expect(denied: readonly PermissionName[]): void {
+    this.permissions.settings = { ...OPEN_SETTINGS, denied: [...denied] };
+    if (denied.includes('see_attendees')) this.activityTab = 'questions';
+  }
+
   /** Throws a `PlenaryError` when joining fails. */
-  async join(name: string, password: string | undefined): Promise<void> {
+  async join(name: string, password: string | undefined, { secondDevice = false } = {}): Promise<void> {
+    this.sound.isSecondDevice = secondDevice;
     this.#enteredName = name;
     this.close = undefined;
     this.devices.published = undefined;
     this.#firstFrameShown = false;
     await this.devices.publish();
-    await this.meeting.join({ name, password, secret: this.encryption.secretForJoin() });
+    await this.meeting.join({ name, password, secret: this.encryption.secretForJoin(), secondDevice });
   }
 
   /** Cancels a join that waits for a busy server, for a host or for the start of the meeting. */
@@ -190,9 +208,12 @@ export class Call {
   /** What the next page needs to continue after a reload. Undefined unless the user is in the call or on the way in. */
   get interrupted(): InterruptedCall | undefined {
     if (this.phase === 'idle' || this.phase === 'ended' || this.hasEndedIt) return undefined;
+    const { self, selfId } = this.roster;
     return {
-      name: this.roster.self?.name ?? this.#enteredName,
-      participant: this.isJoined || this.waitsAgain ? this.roster.selfId : undefined,
+      name: self?.name ?? this.#enteredName,
+      // The next page's preview describes the user's own participant, also on a second device.
+      participant: this.isJoined || this.waitsAgain ? ((self && firstDeviceOf(self)) ?? selfId) : undefined,
+      isSecondDevice: this.sound.isSecondDevice,
       devices: this.devices.media.state,
     };
   }
@@ -268,7 +289,7 @@ export class Call {
   }
 
   #announce(tab: ActivityTab, title: string, body: string): void {
-    if (this.openPanel === 'activities') return;
+    if (this.openPanel === 'activities' || this.sound.isSecondDevice) return;
     this.activityTab = tab;
     this.notices.show({ key: tab, title, text: body, panel: 'activities', run: () => (this.activityTab = tab) });
   }

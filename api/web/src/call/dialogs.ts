@@ -1,6 +1,7 @@
 // The dialogs of a call. Their code is loaded separately from the call. Set `Call.openDialog` to open one.
 import type { Component } from 'svelte';
 
+import { mayAddSlides } from '../features/whiteboards/decks';
 import { language } from '../text';
 import { callShortcuts } from './bar/call-shortcuts';
 import type { Call } from './call.svelte';
@@ -38,10 +39,11 @@ export const DIALOGS = {
   recording: dialog(() => import('../features/recordings/RecordingDialog.svelte'), ({ recordings, roster, permissions }) => ({ recordings, roster, permissions })),
   stream: dialog(() => import('../features/streams/parts'), ({ liveStream, roster, permissions, breakouts }) => ({ liveStream, roster, permissions, everyone: breakouts.everyone })),
   whiteboards: dialog(() => import('../features/whiteboards/WhiteboardsDialog.svelte'), ({ whiteboards, breakouts, roster, permissions, notices }) => ({ whiteboards, breakouts, roster, permissions, notices })),
+  slides: dialog(() => import('../features/slides/SlidesDialog.svelte'), ({ whiteboards, roster, permissions, notices, chat }) => ({ whiteboards, roster, permissions, notices, onchat: (file: File) => chat.attachIfAllowed({ files: [file], hasFolder: false }, permissions) })),
   settings: dialog(() => import('./devices/SettingsDialog.svelte'), ({ devices, settingsTab }) => ({ devices, tab: settingsTab })),
   statistics: dialog(() => import('../features/quality/StatisticsDialog.svelte'), ({ meeting, roster, phase, mediaError, unavailable }) => ({ meeting, roster, isConnected: phase === 'live' && mediaError === undefined, hasPausedVideo: unavailable.paused.length > 0, isServerBusy: unavailable.isServerBusy === true })),
   encryption: dialog(() => import('../features/encryption/EncryptionDialog.svelte'), ({ encryption, roster }) => ({ encryption, roster })),
-  shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call) })),
+  shortcuts: dialog(() => import('./bar/ShortcutsDialog.svelte'), (call) => ({ groups: callShortcuts(call), hasSlides: mayAddSlides(call.permissions) })),
 };
 
 export type DialogName = keyof typeof DIALOGS;

@@ -8,6 +8,8 @@ import type { Permissions } from '../features/moderation/permissions.svelte';
 import type { Roster } from '../features/participants/roster.svelte';
 import { handsText } from '../features/reactions/en';
 import type { ReactionState } from '../features/reactions/reactions.svelte';
+import { stageActions } from '../features/webinars/stage-actions';
+import type { WebinarState } from '../features/webinars/webinar.svelte';
 import { savePrefs } from '../storage/prefs';
 import type { IconName } from '../ui/icons';
 import { inGroup, type MenuAction } from '../ui/menu-item';
@@ -17,6 +19,7 @@ interface Context {
   permissions: Permissions;
   reactions: ReactionState;
   roster: Roster;
+  webinar: WebinarState;
 }
 
 const ROLES: { role: RoleName; icon: IconName }[] = [
@@ -73,8 +76,9 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
   const { groups } = menuText;
   return [
     ...inGroup(groups.devices, [
+      ...stageActions(context.webinar, member),
       device(context, member, 'microphone', 'mic'),
-      device(context, member, 'camera', 'camera'),
+      ...(context.webinar.isInAudience(member) ? [] : [device(context, member, 'camera', 'camera')]),
       ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
       ...(member.hand_raised_at === undefined ? [] : [lower]),
     ]),

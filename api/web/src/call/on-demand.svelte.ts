@@ -20,3 +20,9 @@ export class OnDemand<Module> {
     }
   }
 }
+
+/** Waits for the translation of code that has texts of its own. */
+export async function withTexts<Module extends { loadTexts(): Promise<unknown> }>(module: Module): Promise<Module> {
+  await module.loadTexts();
+  return module;
+}

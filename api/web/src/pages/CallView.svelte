@@ -33,10 +33,12 @@
   import { StageLayout } from '../call/stage/stage-layout.svelte';
   import Subscriptions from '../call/stage/Subscriptions.svelte';
   import CaptionOverlay from '../features/captions/CaptionOverlay.svelte';
+  import { CHAT } from '../features/chat/chat.svelte';
   import FileDrop from '../features/chat/FileDrop.svelte';
   import { endAway } from '../features/participants/away';
   import Reactions from '../features/reactions/Reactions.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
+  import { mayAddSlides } from '../features/whiteboards/decks';
   import { text } from '../text';
   import { brand } from '../ui/brand/brand.svelte';
   import { rescueFocus } from '../ui/keep-focus';
@@ -46,6 +48,7 @@
   let { call }: { call: Call } = $props();
 
   const { chat, captions, recordings, reactions, moderation, roster, permissions, notices, isJoined } = $derived(call);
+  const { webinar, whiteboards } = $derived(call);
 
   let container: HTMLElement | undefined = $state();
   let view: HTMLElement | undefined = $state();
@@ -59,16 +62,36 @@
   const keyboard = new KeyboardSpace();
   const visible = $derived(keyboard.visible);
 
-  const title = $derived(brand.title(call.meetingName));
-  /** Shown in the page title, so that hosts see it from another tab. */
-  const waiting = $derived(canModerate(roster.self) ? moderation.waiting : 0);
+  /** It has what needs attention, so that the user sees that from another tab. */
+  const title = $derived.by(() => {
+    const [name, isHost] = [brand.title(call.meetingName), canModerate(roster.self)];
+    const news = (isHost ? moderation.waiting : 0) + chat.unread.length;
+    const leads = isHost || call.devices.screen.video !== undefined;
+    const hand = leads && roster.hands.some(({ id }) => id !== roster.selfId) ? '✋ ' : '';
+    return hand + (news === 0 ? name : text.app.withCount(name, news));
+  });
   const panel = $derived(PANELS.find(({ name }) => isJoined && name === call.openPanel));
-  const { page, pages, isMaximized } = $derived(layout.arrangement);
+  const { page, pages, isMaximized, hasSlide, people } = $derived(layout.arrangement);
+  /** The notices have a row of their own where they would cover a slide, or whole tiles on a phone. */
+  const isDocked = $derived(hasSlide || (SHEET.current && call.tiles.length > 2));
+  const hasSheet = $derived(SHEET.current && panel !== undefined);
   const hasHeader = $derived(!isMaximized && (visible === undefined || SHEET.current));
   const parts = $derived(stageParts.module);
-  const isAtEnd = $derived(call.whiteboards.open !== undefined);
+  const isAtEnd = $derived(whiteboards.open !== undefined && !isDocked);
+  const cover = $derived(isDocked ? { width: 0, height: 0, isAtEnd } : { ...modes, isAtEnd });
   /** Nobody else is in any room or in the audience, and nothing is being presented. */
-  const isAlone = $derived(call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1);
+  const isAlone = $derived(
+    !webinar.isAttendee && call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1,
+  );
+
+  /** With half a message in the chat, the user probably means to go on. These keys would turn on a device. */
+  const continuesDraft = (key: string): boolean =>
+    call.openPanel === CHAT && chat.draft !== '' && /^[mvsb]$/iu.test(key);
+
+  function offerSlides(file: File): void {
+    whiteboards.droppedSlides = file;
+    call.openDialog = 'slides';
+  }
 
   function onJoin(run: Parameters<typeof $effect>[0]): void {
     $effect(() => (isJoined ? untrack(run) : undefined));
@@ -90,7 +113,7 @@
   onJoin(() =>
     useShortcuts(
       () => callShortcuts(call).flatMap((group) => group.shortcuts),
-      () => lacksCode(call),
+      (key) => lacksCode(call) || continuesDraft(key),
     ),
   );
   onJoin(() => keyboard.follow());
@@ -103,7 +126,7 @@
 </script>
 
 <svelte:head>
-  {#if isJoined}<title>{waiting === 0 ? title : text.app.withCount(title, waiting)}</title>{/if}
+  {#if isJoined}<title>{title}</title>{/if}
 </svelte:head>
 
 <div bind:this={container}>
@@ -128,11 +151,14 @@
       >
         {#if !hasHeader}<h1 class="visually-hidden">{call.meetingName}</h1>{/if}
         <div class="tools">
-          {#if parts}<parts.DrawingTools whiteboards={call.whiteboards} {roster} permissions={call.permissions} />{/if}
+          {#if parts}<parts.DrawingTools {whiteboards} {roster} {permissions} />{/if}
         </div>
-        <div class="layers">
+        <div class="layers" class:docked={isDocked} class:roomy={!LOW.current && !isMaximized && !hasSheet}>
           <div class="notices" class:at-end={isAtEnd} bind:clientHeight={noticesHeight}>
-            {#if isJoined}<PresenceNotice {call} isHidden={SHEET.current && panel !== undefined} />{/if}
+            {#if isJoined && !webinar.isWebinar}<PresenceNotice
+                {call}
+                isHidden={hasSheet || (isDocked && notices.shown.length > 0)}
+              />{/if}
             <Notices {notices} bind:openPanel={call.openPanel} />
             <div class="prompts"><CallBanners {call} /></div>
             <!-- Last, so that their buttons stay in place while other notices come and go. -->
@@ -140,13 +166,24 @@
               <CallModes {call} />
             </div>
           </div>
-          <div class="tiles" style:--covered="{noticesHeight}px" style:--modes="{modes.height}px">
-            <Stage {call} {layout} cover={{ ...modes, isAtEnd }} />
+          <div class="tiles" style:--covered="{isDocked ? 0 : noticesHeight}px" style:--modes="{cover.height}px">
+            <Stage {call} {layout} {cover} />
             {#if isAlone && offersInvitation && panel === undefined}
               <AloneCard {call} onclose={() => (offersInvitation = false)} />
             {/if}
-            <Reactions {reactions} {roster} />
-            <CaptionOverlay {captions} {roster} />
+            <!-- Beside a slide, reactions rise only over the people. -->
+            <div
+              class="reactions"
+              class:visually-hidden={hasSlide && !people}
+              class:fill-parent={!hasSlide}
+              style:inset-inline-start={people && `${people.left}px`}
+              style:top={people && `${people.top}px`}
+              style:width={people && `${people.width}px`}
+              style:height={people && `${people.height}px`}
+            >
+              <Reactions {reactions} {roster} />
+            </div>
+            {#if !hasSlide}<CaptionOverlay {captions} {roster} />{/if}
             <!-- Without the header, the indicator is shown over the tiles. -->
             {#if !hasHeader}
               <div class="recording">
@@ -154,6 +191,9 @@
               </div>
             {/if}
           </div>
+          {#if hasSlide && captions.isShown && !hasSheet}
+            <div class="captions" data-size={captions.size}><CaptionOverlay {captions} {roster} /></div>
+          {/if}
         </div>
         {#if isJoined}
           <CallAnnouncements {call} />
@@ -171,12 +211,12 @@
       <CallBar {call} {page} pages={panel && (SHEET.current || LOW.current) ? 1 : pages} />
     {/if}
     {#if isJoined}
-      <FileDrop {chat} {permissions} />
+      <FileDrop {chat} {permissions} onslides={mayAddSlides(permissions) ? offerSlides : undefined} />
       <OpenDialog {call} />
       <Subscriptions {call} {layout} />
     {/if}
     {#each call.streams as slot (slot.key)}
-      {#if slot.kind === 'audio'}<SlotAudio stream={slot.stream} mid={slot.mid} audible={slot.audible} />{/if}
+      {#if slot.kind === 'audio'}<SlotAudio stream={slot.stream} mid={slot.mid} audible={call.sound.plays(slot)} />{/if}
     {/each}
   </div>
 </div>
@@ -234,7 +274,7 @@
     margin: 0;
   }
 
-  /* The notices lie over the tiles, so that the videos never move. */
+  /* Unless they are docked, the notices lie over the tiles, so that the videos never move. */
   .layers {
     display: grid;
     flex: 1;
@@ -298,6 +338,79 @@
     .notices :global(.banner:has(button)) {
       width: auto;
     }
+  }
+
+  .docked {
+    grid-template-rows: minmax(0, 1fr) auto auto;
+  }
+
+  .docked .notices {
+    --lines: 1;
+
+    display: flex;
+    flex-wrap: wrap;
+    grid-row: 3;
+    align-items: end;
+    justify-content: center;
+    width: auto;
+    max-height: 40dvh;
+    padding: 0;
+    pointer-events: auto;
+  }
+
+  /* The row always has room for one notice, so that the slide doesn't move whenever one comes or goes. */
+  .docked.roomy .notices {
+    min-height: calc(48px + 0.5rem);
+  }
+
+  /* Brief notices shrink instead of taking another line. */
+  .docked .notices > :global([role='status']:has(.banner)) {
+    display: flex;
+    flex: 1 1 10rem;
+    min-width: 0;
+    max-width: max-content;
+  }
+
+  .docked .notices > :global([role='status'] p) {
+    overflow: hidden;
+    text-overflow: ellipsis;
+    white-space: nowrap;
+  }
+
+  .docked .notices :global(.banner) {
+    max-width: calc(100% - 0.5rem);
+    margin: 0.5rem 0.25rem 0;
+    box-shadow: none;
+  }
+
+  /* A docked question has the width for its buttons on the same line. */
+  @media (min-width: 761px) {
+    .docked .prompts :global(.banner:has(button + button)) {
+      padding-block: 0.15rem;
+    }
+
+    .docked .prompts :global(.banner:has(button + button) p) {
+      flex-basis: auto;
+      max-width: 40rem;
+    }
+  }
+
+  .captions {
+    --captions-max: calc(100% - 0.3rem);
+    --captions-bottom: 0;
+
+    position: relative;
+    grid-area: 2 / 1;
+    height: min(5.5rem, 18dvh);
+  }
+
+  .captions:is([data-size='large'], [data-size='huge']) {
+    height: min(8rem, 25dvh);
+  }
+
+  .reactions {
+    position: absolute;
+    pointer-events: none;
   }
 
   .tiles {

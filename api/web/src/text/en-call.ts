@@ -153,6 +153,7 @@ export const enCall = {
     nextRegion: 'Go to the next area',
     previousRegion: 'Go to the previous area',
     show: 'Show keyboard shortcuts',
+    singleKeys: 'Single-key shortcuts',
     /** Formats a shortcut key for display. */
     key: (name: string, isMac: boolean) =>
       name
@@ -180,6 +181,9 @@ export const enCall = {
     self: (name: string) => `${name} (you)`,
     screen: (name: string) => `${name}'s screen`,
     ownScreen: 'Your screen',
+    secondDevice: (name: string) => `${name}, second device`,
+    /** The tile that stands for everyone who doesn't fit. It is shown for two or more. */
+    more: (count: number) => `+${counted(count, 'other')}`,
     entireScreen: 'Everyone sees your entire screen.',
     mirror: 'The preview is hidden, because it would repeat this window like a hall of mirrors.',
     showAnyway: 'Show preview',

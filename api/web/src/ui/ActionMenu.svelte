@@ -10,7 +10,8 @@
     /** Shows the errors of actions. It can be omitted if the actions show their errors themselves. */
     notices?: Notices;
     label: string;
-    actions: readonly MenuAction[];
+    /** A function is called only while the menu is open, and must return at least one action. */
+    actions: readonly MenuAction[] | (() => readonly MenuAction[]);
     testids: { button: string; menu: string };
   }
 
@@ -28,7 +29,7 @@
   }
 </script>
 
-{#if actions.length > 0}
+{#if typeof actions === 'function' || actions.length > 0}
   <div>
     <button
       type="button"
@@ -46,7 +47,7 @@
       <!-- Shortcuts are off, because "M" would mute the user rather than the selected participant. -->
       <Menu
         {label}
-        items={actions.map((action) => ({
+        items={(typeof actions === 'function' ? actions() : actions).map((action) => ({
           ...action,
           name: `action-${action.name}`,
           run: (value) => run(action, value),

@@ -10,6 +10,7 @@
   import Icon from './Icon.svelte';
   import { groupsOf, type MenuItem } from './menu-item';
   import { besideParent } from './menu-position';
+  import { singleKeys } from './single-keys.svelte';
 
   interface Props {
     label: string;
@@ -84,13 +85,14 @@
 
 {#snippet entry(item: MenuItem)}
   {@const checked = item.checked ?? item.isChecked}
+  {@const key = singleKeys.isOn ? item.shortcut : undefined}
   <button
     type="button"
     class="flex-row inset-focus"
     role={checked === undefined ? 'menuitem' : item.checked === undefined ? 'menuitemcheckbox' : 'menuitemradio'}
     aria-checked={checked}
     aria-haspopup={item.hasMenu ? 'menu' : undefined}
-    aria-keyshortcuts={item.shortcut}
+    aria-keyshortcuts={key}
     aria-disabled={item.denied !== undefined}
     title={item.denied}
     tabindex="-1"
@@ -109,8 +111,8 @@
       <Icon name="check" size={18} />
     {:else if item.hasMenu}
       <Icon name="next" size={18} />
-    {:else if item.shortcut}
-      <kbd class="quiet" aria-hidden="true" data-key={item.shortcut}></kbd>
+    {:else if key}
+      <kbd class="quiet" aria-hidden="true" data-key={key}></kbd>
     {/if}
   </button>
 {/snippet}

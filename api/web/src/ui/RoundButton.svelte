@@ -3,6 +3,7 @@
   import { text } from '../text';
   import Icon from './Icon.svelte';
   import type { IconName } from './icons';
+  import { singleKeys } from './single-keys.svelte';
   import Tooltip from './Tooltip.svelte';
 
   interface Props {
@@ -10,6 +11,7 @@
     /** Describes the button's action. */
     label: string;
     testid: string;
+    /** A single key. */
     shortcut?: string | undefined;
     tone?: 'plain' | 'flat' | 'accent' | 'danger' | 'glass';
     /** Whether the device that the button controls is off. */
@@ -41,7 +43,8 @@
   }: Props = $props();
 
   let button: HTMLButtonElement | undefined = $state();
-  const tip = $derived(denied ?? (shortcut === undefined ? label : text.controls.withShortcut(label, shortcut)));
+  const key = $derived(singleKeys.isOn ? shortcut : undefined);
+  const tip = $derived(denied ?? (key === undefined ? label : text.controls.withShortcut(label, key)));
 </script>
 
 <button
@@ -55,7 +58,7 @@
     : badge === 0
       ? label
       : text.controls.withBadge(label, badge)}
-  aria-keyshortcuts={shortcut}
+  aria-keyshortcuts={key}
   aria-busy={busy}
   aria-haspopup={hasMenu ? 'menu' : undefined}
   aria-expanded={expanded}

@@ -1,4 +1,5 @@
 // Keyboard shortcuts. Single keys are ignored while the user types or draws; Ctrl, ⌘ and F6 always work.
+import { singleKeys } from './single-keys.svelte';
 
 export interface Shortcut {
   /** Each key is an upper-case character with an optional `Ctrl+` (also ⌘ on a Mac), `Space`, `F6` or `Shift+F6`. */
@@ -21,7 +22,7 @@ export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent)
  * Listens until the returned function is called. `shortcuts` returns the current ones. Single keys are ignored while
  * `mayBeTyping`: the field that the user expects may not be there yet.
  */
-export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping = (): boolean => false): () => void {
+export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping?: (key: string) => boolean): () => void {
   const stop = new AbortController();
   const on = <Type extends keyof WindowEventMap>(
     type: Type,
@@ -62,7 +63,7 @@ export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping =
   };
   on('keydown', onChord, true);
   on('keydown', (event) => {
-    if (event.defaultPrevented || isBusy(event.target) || mayBeTyping()) return;
+    if (!singleKeys.isOn || event.defaultPrevented || isBusy(event.target) || mayBeTyping?.(event.key)) return;
     const shortcut = find(event);
     if (shortcut !== undefined && !(event.key === ' ' && !focusedByPointer && isButton(event.target)))
       run(shortcut, event);

@@ -7,7 +7,7 @@
   import Pager from '../stage/Pager.svelte';
   import { barSpace } from './bar-space';
   import Clock from './Clock.svelte';
-  import { actionControls, RANKING, sideControls, type Control } from './controls';
+  import { actionControls, AUDIENCE_RANKING, offersDevice, RANKING, sideControls, type Control } from './controls';
   import DeviceButtons from './DeviceButtons.svelte';
   import LeaveButton from './LeaveButton.svelte';
   import MoreMenu from './MoreMenu.svelte';
@@ -22,7 +22,11 @@
   const actions = $derived(actionControls(call));
   const side = $derived(sideControls(call));
   const all = $derived([...actions, ...side]);
-  const fitting = $derived(RANKING.filter((ranked) => all.some(({ name }) => name === ranked)).slice(0, room));
+  const hasMic = $derived(call.devices.media.isOn('microphone') || offersDevice(call, 'unmute'));
+  const hasCamera = $derived(call.devices.media.isOn('camera') || offersDevice(call, 'camera'));
+  const free = $derived(room + Number(!hasMic) + Number(!hasCamera));
+  const ranking = $derived(call.webinar.isAttendee ? AUDIENCE_RANKING : RANKING);
+  const fitting = $derived(ranking.filter((ranked) => all.some(({ name }) => name === ranked)).slice(0, free));
   const middle = $derived(isWide ? actions : all.filter(({ name }) => fitting.includes(name)));
   const overflow = $derived(isWide ? [] : all.filter(({ name }) => !fitting.includes(name)));
 </script>
@@ -53,8 +57,8 @@
     </div>
   {/if}
   <div class="middle flex-row">
-    <DeviceButtons {call} {hasArrows} />
-    {#if isWide}<span class="line"></span>{/if}
+    <DeviceButtons {call} {hasArrows} {hasMic} {hasCamera} />
+    {#if isWide && (hasMic || hasCamera)}<span class="line"></span>{/if}
     {#each middle as item (item.name)}{@render control(item, 'plain')}{/each}
     <MoreMenu {call} {overflow} />
     {#if isWide}<span class="line"></span>{/if}

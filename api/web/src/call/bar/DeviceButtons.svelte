@@ -7,7 +7,8 @@
   import { toggleCamera, toggleMic } from './actions';
   import { micState } from './mic-state';
 
-  let { call, hasArrows }: { call: Call; hasArrows: boolean } = $props();
+  let { call, hasArrows, hasMic, hasCamera }: { call: Call; hasArrows: boolean; hasMic: boolean; hasCamera: boolean } =
+    $props();
 
   const { devices, permissions } = $derived(call);
   const micOn = $derived(devices.media.isOn('microphone'));
@@ -15,32 +16,36 @@
   const mic = $derived(micState(devices));
 </script>
 
-<div class:pill={hasArrows}>
-  <RoundButton
-    icon={micOn ? 'mic' : 'mic-off'}
-    label={micOn ? text.controls.mute : text.controls.unmute}
-    shortcut="M"
-    off={!micOn && (mic === 'muted' || mic === 'starting')}
-    denied={micOn ? undefined : permissions.denial('unmute')}
-    busy={mic === 'starting' || mic === 'changing'}
-    testid="mic"
-    onclick={() => toggleMic(call)}
-  />
-  {#if hasArrows}<DeviceMenu {devices} kind="microphone" onsettings={(tab) => call.openSettings(tab)} />{/if}
-</div>
-<div class:pill={hasArrows}>
-  <RoundButton
-    icon={cameraOn ? 'camera' : 'camera-off'}
-    label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
-    shortcut="V"
-    off={!cameraOn}
-    denied={cameraOn ? undefined : permissions.denial('camera')}
-    busy={devices.media.isPending('camera')}
-    testid="camera"
-    onclick={() => toggleCamera(call)}
-  />
-  {#if hasArrows}<DeviceMenu {devices} kind="camera" onsettings={(tab) => call.openSettings(tab)} />{/if}
-</div>
+{#if hasMic}
+  <div class:pill={hasArrows}>
+    <RoundButton
+      icon={micOn ? 'mic' : 'mic-off'}
+      label={micOn ? text.controls.mute : text.controls.unmute}
+      shortcut="M"
+      off={!micOn && (mic === 'muted' || mic === 'starting')}
+      denied={micOn ? undefined : permissions.denial('unmute')}
+      busy={mic === 'starting' || mic === 'changing'}
+      testid="mic"
+      onclick={() => toggleMic(call)}
+    />
+    {#if hasArrows}<DeviceMenu {devices} kind="microphone" onsettings={(tab) => call.openSettings(tab)} />{/if}
+  </div>
+{/if}
+{#if hasCamera}
+  <div class:pill={hasArrows}>
+    <RoundButton
+      icon={cameraOn ? 'camera' : 'camera-off'}
+      label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
+      shortcut="V"
+      off={!cameraOn}
+      denied={cameraOn ? undefined : permissions.denial('camera')}
+      busy={devices.media.isPending('camera')}
+      testid="camera"
+      onclick={() => toggleCamera(call)}
+    />
+    {#if hasArrows}<DeviceMenu {devices} kind="camera" onsettings={(tab) => call.openSettings(tab)} />{/if}
+  </div>
+{/if}
 
 <style>
   .pill {

@@ -1,15 +1,48 @@
 <script lang="ts">
   // A dialog that lists the keyboard shortcuts.
+  import { slideTexts } from '../../features/slides/texts.svelte';
+  import { whiteboardsText } from '../../features/whiteboards/en';
+  import { savePrefs } from '../../storage/prefs';
   import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
   import { isMac, type ShortcutGroup } from '../../ui/shortcuts';
+  import { singleKeys } from '../../ui/single-keys.svelte';
+  import Switch from '../../ui/Switch.svelte';
 
-  let { groups, onclose }: { groups: readonly ShortcutGroup[]; onclose: () => void } = $props();
+  /** `hasSlides`: the user may present slides, whose tile handles its keys itself. */
+  let { groups, hasSlides, onclose }: { groups: readonly ShortcutGroup[]; hasSlides: boolean; onclose: () => void } =
+    $props();
+
+  const works = (key: string): boolean => singleKeys.isOn || /Ctrl|F6|Page/u.test(key);
+  const slides = $derived({
+    title: whiteboardsText.slides,
+    shortcuts: [
+      { keys: ['Page Down'], label: slideTexts.slides.next },
+      { keys: ['Page Up'], label: slideTexts.slides.previous },
+    ],
+  });
+  const working = $derived(
+    [...groups, ...(hasSlides ? [slides] : [])]
+      .map(({ title, shortcuts }) => ({
+        title,
+        shortcuts: shortcuts.flatMap((one) => (one.keys.some(works) ? { ...one, keys: one.keys.filter(works) } : [])),
+      }))
+      .filter(({ shortcuts }) => shortcuts.length > 0),
+  );
+
+  function setSingleKeys(on: boolean): Promise<boolean> {
+    singleKeys.isOn = on;
+    savePrefs({ singleKeys: on });
+    return Promise.resolve(true);
+  }
 </script>
 
 <Dialog title={text.shortcuts.title} name="shortcuts" {onclose}>
   <div class="groups">
-    {#each groups as { title, shortcuts } (title)}
+    <div class="switch">
+      <Switch label={text.shortcuts.singleKeys} on={singleKeys.isOn} testid="single-keys" onchange={setSingleKeys} />
+    </div>
+    {#each working as { title, shortcuts } (title)}
       <section>
         <h3 class="panel-hint">{title}</h3>
         <dl>
@@ -43,6 +76,10 @@
     max-width: 100%;
     grid-template-columns: repeat(auto-fit, minmax(min(18rem, 100%), 1fr));
     gap: 1.2rem 2.2rem;
+  }
+
+  .switch {
+    grid-column: 1 / -1;
   }
 
   dl {

@@ -31,6 +31,7 @@ beforeEach(() => {
     breakouts: { rooms: [] },
     captions: {},
     view: {},
+    sound: {},
     notices: new Notices(),
     reactions: { toggleHand },
     devices: { chooseMic, media: { isOn: () => false } },

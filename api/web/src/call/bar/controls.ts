@@ -1,5 +1,6 @@
 // The optional buttons of the bar. Those that don't fit become entries of "More".
 import { captionsText } from '../../features/captions/en';
+import type { Ability } from '../../features/moderation/denials';
 import { handsText, reactionsText } from '../../features/reactions/en';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
@@ -17,6 +18,13 @@ export interface Control extends MenuItem {
  * others when it appears.
  */
 export const RANKING = ['open-chat', 'open-people', 'hand', 'screen', 'react', 'open-host', 'open-activities'];
+/** A webinar's attendees mostly ask, vote and raise their hand. */
+export const AUDIENCE_RANKING = ['open-activities', 'hand', 'react', 'open-chat', 'open-people', 'screen'];
+
+/** Whether the bar has a device's button. A webinar's attendees have none for devices that they can't use. */
+export function offersDevice({ webinar, permissions }: Call, ability: Ability): boolean {
+  return !webinar.isAttendee || permissions.denial(ability) === undefined;
+}
 
 /** The actions in the middle of the bar. */
 export function actionControls(call: Call): Control[] {
@@ -33,7 +41,7 @@ export function actionControls(call: Call): Control[] {
     run: () => toggleScreen(call),
   };
   return [
-    ...(devices.canShareScreen ? [share] : []),
+    ...(devices.canShareScreen && (isSharing || offersDevice(call, 'share_screen')) ? [share] : []),
     // The bar and the menu each show the choice of reactions in their own way.
     { name: 'react', icon: 'smile', label: reactionsText.choose, run: () => undefined },
     {

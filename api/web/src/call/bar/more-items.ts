@@ -8,6 +8,7 @@ import { awayText } from '../../features/participants/en';
 import { statisticsText } from '../../features/quality/en';
 import { recordingText } from '../../features/recordings/en';
 import { streamsText } from '../../features/streams/en';
+import { mayAddSlides } from '../../features/whiteboards/decks';
 import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
@@ -28,7 +29,8 @@ export function moreEntries(call: Call): MoreEntries {
   // Hosts get the recording entry if they can record; other participants get it once a recording exists.
   const hasRecording = (canModerate(roster.self) && canRecord) || recordings.wasRecorded;
   const canStream = permissions.mayStream && !call.encryption.isOn;
-  const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.length > 0;
+  const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.some(({ slides }) => !slides);
+  const hasSlides = mayAddSlides(permissions) || whiteboards.list.some(({ slides }) => slides);
   const hasKeys = !matchMedia('(hover: none)').matches;
   const panels = availablePanels(call).filter(({ isInMenu }) => isInMenu);
 
@@ -40,6 +42,7 @@ export function moreEntries(call: Call): MoreEntries {
       { name: 'recording', icon: 'record', label: recordingText.title, shortcut: 'O', when: hasRecording, run: open('recording') },
       { name: 'stream', icon: 'globe', label: streamsText.title, when: canStream || call.liveStream.current !== undefined, run: open('stream') },
       { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
+      { name: 'slides', icon: 'slides', label: whiteboardsText.slides, when: hasSlides, run: open('slides') },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),
     view: offered([

@@ -5,6 +5,7 @@
   import type { Permissions } from '../../features/moderation/permissions.svelte';
   import { text } from '../../text';
   import type { Notices } from '../../ui/notices.svelte';
+  import { singleKeys } from '../../ui/single-keys.svelte';
   import type { DeviceControls } from './controls.svelte';
 
   let { devices, permissions, notices }: { devices: DeviceControls; permissions: Permissions; notices: Notices } =
@@ -19,7 +20,8 @@
   function show(): void {
     if (performance.now() - last < PAUSE_MS) return;
     last = performance.now();
-    const hint = matchMedia('(hover: none)').matches ? text.controls.tapToUnmute : text.controls.howToUnmute;
+    const hasKeys = singleKeys.isOn && !matchMedia('(hover: none)').matches;
+    const hint = hasKeys ? text.controls.howToUnmute : text.controls.tapToUnmute;
     notices.show({
       key: KEY,
       title: text.controls.mutedHint,

@@ -35,7 +35,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     private readonly meeting: Meeting,
     { media, backgrounds, cameraSize }: DeviceSetup,
     private readonly permissions: Permissions,
-    private readonly onTurnOn: () => void,
+    private readonly onTurnOn: (kind: 'microphone' | 'camera') => void,
   ) {
     this.media = media;
     this.backgrounds = backgrounds;
@@ -56,13 +56,13 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
   }
 
   async setMic(on: boolean): Promise<void> {
-    if (on) this.onTurnOn();
+    if (on) this.onTurnOn('microphone');
     this.#screenMuted &&= !on;
     await this.media.setMic(on);
   }
 
   async setCamera(on: boolean): Promise<void> {
-    if (on) this.onTurnOn();
+    if (on) this.onTurnOn('camera');
     await this.media.setCamera(on);
   }
 

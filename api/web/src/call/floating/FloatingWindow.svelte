@@ -1,16 +1,22 @@
 <script lang="ts">
-  // The content of the picture-in-picture window: one tile, and the buttons for microphone, camera and leaving.
+  // The content of the picture-in-picture window: one tile, what a presenter must not miss, and the main buttons.
+  import { canModerate } from '@plenary/client';
+
   import GuestMark from '../../features/participants/GuestMark.svelte';
   import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { IconName } from '../../ui/icons';
   import type { Call } from '../call.svelte';
+  import FloatingActivity from './FloatingActivity.svelte';
   import FloatingVideo from './FloatingVideo.svelte';
 
   let { call }: { call: Call } = $props();
 
-  const { devices, permissions } = $derived(call);
+  const { devices, permissions, roster } = $derived(call);
+  const isSharing = $derived(devices.screen.video !== undefined);
+  const board = $derived(call.whiteboards.shown);
+  const presents = $derived(isSharing || (board && (board.slides?.presenter ?? board.created_by) === roster.selfId));
   const tile = $derived(call.floating.tile);
   const micOn = $derived(devices.media.isOn('microphone'));
   const cameraOn = $derived(devices.media.isOn('camera'));
@@ -49,6 +55,7 @@
       </h1>
     {/if}
   </div>
+  {#if presents || canModerate(roster.self)}<FloatingActivity {call} />{/if}
   <div class="controls" role="group" aria-label={text.controls.toolbar}>
     {@render button(
       'mic',
@@ -64,6 +71,9 @@
       () => devices.chooseCamera(!cameraOn),
       cameraOn ? undefined : permissions.denial('camera'),
     )}
+    {#if isSharing}
+      {@render button('stop-sharing', 'screen', text.controls.stopSharing, () => devices.shareScreen(false))}
+    {/if}
     {@render button('leave', 'leave', text.controls.leave, () => call.meeting.leave())}
   </div>
 </main>
@@ -71,7 +81,7 @@
 <style>
   main {
     display: grid;
-    grid-template: minmax(0, 1fr) auto / minmax(0, 1fr);
+    grid-template: minmax(0, 1fr) auto auto / minmax(0, 1fr);
     height: 100vh;
     background: var(--ground);
   }
@@ -124,6 +134,12 @@
     border-color: transparent;
     background: var(--danger-soft);
     color: var(--danger);
+  }
+
+  .screen {
+    border-color: transparent;
+    background: var(--accent);
+    color: var(--on-accent);
   }
 
   .leave {

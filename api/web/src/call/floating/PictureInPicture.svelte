@@ -4,8 +4,8 @@
   import { mount, onDestroy, unmount } from 'svelte';
 
   import type { Call } from '../call.svelte';
+  import { stageParts } from '../stage/parts';
   import FloatingVideo from './FloatingVideo.svelte';
-  import FloatingWindow from './FloatingWindow.svelte';
 
   let { call }: { call: Call } = $props();
 
@@ -13,7 +13,8 @@
   let video: HTMLVideoElement | undefined = $state();
 
   $effect(() => {
-    if (floating.window === undefined) return;
+    const FloatingWindow = stageParts.module?.FloatingWindow;
+    if (floating.window === undefined || FloatingWindow === undefined) return;
     const content = mount(FloatingWindow, { target: floating.window.document.body, props: { call } });
     return () => void unmount(content);
   });

@@ -1,18 +1,19 @@
 // The one video that picture-in-picture shows. Pure.
 import type { Interest } from '@plenary/client';
 
+import { foremost } from '../stage/seats';
 import type { Tile } from '../stage/tiles';
 
 /** The size of the video to request for the floating window, in pixels. */
 const SIZE = { width: 640, height: 360 };
 
-/** Another participant's screen, else the active speaker, else anyone else, else the user. */
+/** Another participant's screen, else the active speaker, else who matters most, else the user. */
 export function featuredTile(tiles: readonly Tile[], speaker: string | undefined): Tile | undefined {
   const others = tiles.filter(({ self }) => !self);
   return (
     others.find(({ source }) => source === 'screen') ??
     others.find(({ participant }) => participant === speaker) ??
-    others[0] ??
+    foremost(others) ??
     tiles.find(({ source }) => source === 'camera')
   );
 }

@@ -6,8 +6,8 @@ import type { Notices } from '../../ui/notices.svelte';
 import type { Tile } from '../stage/tiles';
 import { featuredTile } from './featured';
 
-/** The window's initial size in pixels: a 16:9 video above the controls. */
-const SIZE = { width: 360, height: 262 };
+/** The window's initial size in pixels: a 16:9 video above the activity and the controls. */
+const SIZE = { width: 360, height: 340 };
 
 /** The parts of a `Call` that decide what floats. */
 interface Source {

@@ -6,7 +6,6 @@
   import { CHAT } from '../../features/chat/chat.svelte';
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
-  import ParticipantMenu from '../ParticipantMenu.svelte';
   import { otherPanels } from './panels';
   import { SHEET } from './sheet';
 
@@ -30,9 +29,10 @@
 </script>
 
 {#if otherPanels.module}
-  {@const { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, ChatPanel, HostPanel, PeoplePanel } = otherPanels.module}
+  {@const { ActivitiesPanel, BreakoutsPanel, CaptionsPanel, ChatPanel, HostPanel, ParticipantMenu, PeoplePanel } =
+    otherPanels.module}
   {#if call.openPanel === 'people'}
-    <PeoplePanel {moderation} {roster} {permissions} link={call.link}>
+    <PeoplePanel {moderation} {roster} {permissions} webinar={call.webinar} link={call.link}>
       {#snippet menu(member)}<ParticipantMenu {call} {member} />{/snippet}
     </PeoplePanel>
   {:else if call.openPanel === CHAT}

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The participant list and, for hosts, the waiting room and the blocked people.
-  import { canModerate, raisedHands, type Member } from '@plenary/client';
+  import { canModerate, type Member } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
   import CopyLink from '../../features/meetings/CopyLink.svelte';
@@ -12,6 +12,8 @@
   import { peopleOf } from '../../features/participants/people';
   import type { Roster } from '../../features/participants/roster.svelte';
   import { handsText } from '../../features/reactions/en';
+  import { webinarText } from '../../features/webinars/en-live';
+  import type { WebinarState } from '../../features/webinars/webinar.svelte';
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import Section from '../../ui/Section.svelte';
@@ -22,12 +24,13 @@
     moderation: Moderation;
     roster: Roster;
     permissions: Permissions;
+    webinar: WebinarState;
     link: string;
     /** Renders the menu of a participant. */
     menu: Snippet<[Member]>;
   }
 
-  let { moderation, roster, permissions, link, menu }: Props = $props();
+  let { moderation, roster, permissions, webinar, link, menu }: Props = $props();
 
   /** The height of a row, in rem. */
   const ROW_HEIGHT = 3.25;
@@ -36,12 +39,20 @@
   let hasScrolled = $state(false);
   const requests = new Requests();
   const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search));
-  const places = $derived(new Map(raisedHands(roster.participants).map(({ id }, index) => [id, index + 1])));
+  const onStage = $derived(webinar.hasStage ? people.all.filter((one) => !webinar.isInAudience(one)) : []);
+  const others = $derived(webinar.hasStage ? people.all.filter((one) => webinar.isInAudience(one)) : people.all);
+  const seesOnlyStage = $derived(webinar.hasStage && webinar.isAttendee);
+  const title = $derived(
+    webinar.hasStage
+      ? webinarText.attendees(roster.count - webinar.staged.size + roster.audience)
+      : text.call.count(roster.count, roster.audience),
+  );
   const isHost = $derived(canModerate(roster.self));
   const hasWaitingRoom = $derived(
     permissions.settings.waiting_room || moderation.waiting > 0 || moderation.message !== undefined,
   );
   const key = ({ id }: Member): string => id;
+  const invite = ({ id }: Member): void => void requests.run(webinar.invite(id));
 
   // The list is sorted by name, so any row can be missing from a part of the roster.
   $effect(() => (hasScrolled || search !== '' ? roster.demand.need() : undefined));
@@ -60,37 +71,53 @@
     <CopyLink {link} />
   </div>
   {#if isHost && hasWaitingRoom}<WaitingRoom {moderation} {roster} />{/if}
-  {#if people.hands.length > 0}
-    <Section title={handsText.count(places.size)} testid="raised-hands">
-      <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={handsText.title} testid="hands">
-        {#snippet row(member)}<PersonRow {roster} {member} {menu} handPlace={places.get(member.id) ?? 0} />{/snippet}
+  {#if webinar.hasStage}
+    <Section title={webinarText.stage} testid="stage-section">
+      <VirtualList items={onStage} {key} rowHeight={ROW_HEIGHT} label={webinarText.stage} testid="on-stage-list">
+        {#snippet row(member)}<PersonRow {roster} {webinar} {member} {menu} />{/snippet}
       </VirtualList>
-      {#if isHost}
-        <button
-          type="button"
-          class="button plain small lower"
-          data-testid="lower-all"
-          onclick={() => void requests.run(moderation.hostControls.lowerAllHands())}
-        >
-          {handsText.lowerAll}
-        </button>
-      {/if}
-      {#if requests.error !== ''}<p class="quiet" role="alert">{requests.error}</p>{/if}
+      {#if webinar.staged.size === 0}<p class="quiet">{webinarText.empty}</p>{/if}
     </Section>
   {/if}
-  <Section title={text.call.count(roster.count, roster.audience)} testid="in-the-meeting">
-    <VirtualList
-      items={people.all}
-      {key}
-      rowHeight={ROW_HEIGHT}
-      label={text.call.participants}
-      testid="people-list"
-      onscroll={() => (hasScrolled = true)}
-    >
-      {#snippet row(member)}<PersonRow {roster} {member} {menu} />{/snippet}
-    </VirtualList>
-    {#if people.all.length === 0 && !roster.isPartial}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
-  </Section>
+  {#if seesOnlyStage}
+    <p class="quiet" data-testid="webinar-privacy">{webinarText.privacy}</p>
+  {:else}
+    {#if people.hands.length > 0}
+      <Section title={handsText.count(roster.hands.length)} testid="raised-hands">
+        <!-- Before the list, which can be a thousand rows long. -->
+        {#if isHost}
+          <button
+            type="button"
+            class="button plain small lower"
+            data-testid="lower-all"
+            onclick={() => void requests.run(moderation.hostControls.lowerAllHands())}
+          >
+            {handsText.lowerAll}
+          </button>
+        {/if}
+        {#if requests.error !== ''}<p class="quiet" role="alert">{requests.error}</p>{/if}
+        <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={handsText.title} testid="hands">
+          {#snippet row(member)}
+            {@const handPlace = roster.handPlaces.get(member.id) ?? 0}
+            <PersonRow {roster} {webinar} {member} {menu} {handPlace} oninvite={isHost ? invite : undefined} />
+          {/snippet}
+        </VirtualList>
+      </Section>
+    {/if}
+    <Section {title} testid={webinar.hasStage ? 'attendees' : 'in-the-meeting'}>
+      <VirtualList
+        items={others}
+        {key}
+        rowHeight={ROW_HEIGHT}
+        label={text.call.participants}
+        testid="people-list"
+        onscroll={() => (hasScrolled = true)}
+      >
+        {#snippet row(member)}<PersonRow {roster} {webinar} {member} {menu} />{/snippet}
+      </VirtualList>
+      {#if people.all.length === 0 && !roster.isPartial}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+    </Section>
+  {/if}
   {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}
 </div>
 
@@ -105,7 +132,7 @@
   }
 
   .lower {
-    margin: 0.3rem 1rem 0.6rem;
+    margin: 0 1rem 0.4rem;
   }
 
   p {

@@ -8,18 +8,24 @@
   import type { Roster } from '../../features/participants/roster.svelte';
   import QualityIndicator from '../../features/quality/QualityIndicator.svelte';
   import { handsText } from '../../features/reactions/en';
+  import { webinarText } from '../../features/webinars/en-live';
+  import type { WebinarState } from '../../features/webinars/webinar.svelte';
   import Icon from '../../ui/Icon.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
   import type { IconName } from '../../ui/icons';
 
   interface Props {
     roster: Roster;
+    webinar: WebinarState;
     member: Member;
     menu: Snippet<[Member]>;
     /** The position in the queue of raised hands, starting at 1; 0 if the hand is not raised. */
     handPlace?: number;
+    /** Adds a button that invites someone from a webinar's audience on stage. */
+    oninvite?: ((member: Member) => void) | undefined;
   }
 
-  let { roster, member, menu, handPlace = 0 }: Props = $props();
+  let { roster, webinar, member, menu, handPlace = 0, oninvite }: Props = $props();
 
   const hasCamera = $derived(member.tracks.some((track) => track.source === 'camera' && track.muted !== true));
   const sharesScreen = $derived(member.tracks.some((track) => track.source === 'screen' && track.muted !== true));
@@ -33,20 +39,30 @@
 {/snippet}
 
 <div class="person flex-row hover-fill" data-participant={member.id}>
-  <PersonName {roster} {member} />
+  <PersonName {roster} {member} note={member.stage === 'invited' ? webinarText.isInvited : undefined} />
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
     <span class="state raised" title={handsText.place(handPlace)} aria-label={handsText.place(handPlace)} role="img">
       <Icon name="hand" size={18} />{handPlace}
     </span>
   {:else if member.hand_raised_at !== undefined}{@render state('hand', peopleText.handRaised)}{/if}
-  {#if sharesScreen}{@render state('screen', peopleText.sharesScreen)}{/if}
-  {@render state(muted ? 'mic-off' : 'mic', muted ? peopleText.muted : peopleText.unmuted, muted)}
-  {@render state(
-    hasCamera ? 'camera' : 'camera-off',
-    hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
-    !hasCamera,
-  )}
+  {#if !webinar.isInAudience(member)}
+    {#if sharesScreen}{@render state('screen', peopleText.sharesScreen)}{/if}
+    {@render state(muted ? 'mic-off' : 'mic', muted ? peopleText.muted : peopleText.unmuted, muted)}
+    {@render state(
+      hasCamera ? 'camera' : 'camera-off',
+      hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
+      !hasCamera,
+    )}
+  {:else if oninvite && member.stage === undefined}
+    <IconButton
+      icon="up"
+      label={webinarText.inviteOf(roster.nameOf(member))}
+      look="hover-fill"
+      testid="invite-hand"
+      onclick={() => oninvite(member)}
+    />
+  {/if}
   {@render menu(member)}
 </div>
 

@@ -9,6 +9,7 @@
   import IconButton from '../../ui/IconButton.svelte';
   import { keepFocus } from '../../ui/keep-focus';
   import { providePanelMenu, type PanelActions } from '../../ui/panel-menu';
+  import { closeOnBack } from './back';
   import type { Panel } from './panels';
   import { FULL, HALF, settle, SHEET } from './sheet';
 
@@ -62,6 +63,8 @@
     // The opener may be gone, like a notice that was clicked.
     if (hasFocus()) document.querySelector('main')?.focus({ preventScroll: true });
   });
+
+  $effect(() => (SHEET.current ? closeOnBack(() => onclose()) : undefined));
 
   function onkeydown(event: KeyboardEvent): void {
     // If a dialog is open, Escape closes the dialog and not the panel.

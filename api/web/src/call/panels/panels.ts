@@ -1,5 +1,5 @@
 // The side panels of a call. Each has a button in the bar, a shortcut and a badge.
-import { canModerate, raisedHands } from '@plenary/client';
+import { canModerate } from '@plenary/client';
 
 import { breakoutsText } from '../../features/breakouts/en';
 import { CAPTIONS } from '../../features/captions/captions.svelte';
@@ -11,7 +11,7 @@ import { peopleText } from '../../features/participants/en';
 import { text } from '../../text';
 import type { IconName } from '../../ui/icons';
 import type { Call } from '../call.svelte';
-import { OnDemand } from '../on-demand.svelte';
+import { OnDemand, withTexts } from '../on-demand.svelte';
 
 export type ActivityTab = 'polls' | 'questions';
 
@@ -51,7 +51,15 @@ export const PANELS: readonly Panel[] = [
     badge: ({ chat }) => chat.unread.length + chat.failed.length,
     isTall: true,
   },
-  { name: 'activities', title: text.activities.title, icon: 'poll', shortcut: 'A', badge: activitiesBadge },
+  {
+    name: 'activities',
+    title: text.activities.title,
+    icon: 'poll',
+    shortcut: 'A',
+    badge: activitiesBadge,
+    // Each person has one vote, which is on their first device.
+    isAvailable: ({ sound }) => !sound.isSecondDevice,
+  },
   {
     name: 'breakouts',
     title: breakoutsText.title,
@@ -76,11 +84,11 @@ export const PANELS: readonly Panel[] = [
 export const availablePanels = (call: Call): Panel[] =>
   PANELS.filter(({ isAvailable }) => isAvailable?.(call) !== false);
 
-export const otherPanels = new OnDemand(() => import('./other-panels'));
+export const otherPanels = new OnDemand(() => import('./other-panels').then(withTexts));
 
 /** For hosts: the number of waiting people and raised hands. */
 function peopleBadge(call: Call): number {
-  return canModerate(call.roster.self) ? call.moderation.waiting + raisedHands(call.roster.participants).length : 0;
+  return canModerate(call.roster.self) ? call.moderation.waiting + call.roster.hands.length : 0;
 }
 
 /** Whether captions exist, or the user may type them. */

@@ -10,10 +10,13 @@
 
   let back: HTMLButtonElement | undefined = $state();
   let next: HTMLButtonElement | undefined = $state();
+  /** Set only by the buttons, since the number of pages changes whenever people come and go. */
+  let announcement = $state('');
 
   async function turn(step: -1 | 1): Promise<void> {
     onpage(page + step);
     await tick();
+    announcement = text.controls.page(page + 1, pages);
     // If the pressed button is now disabled (on the first or last page), move the focus to the other button.
     const [same, other] = step === -1 ? [back, next] : [next, back];
     if (same?.disabled === true) other?.focus();
@@ -32,7 +35,8 @@
   >
     <Icon name="back" size={20} />
   </button>
-  <span role="status">{text.controls.page(page + 1, pages)}</span>
+  <span>{text.controls.page(page + 1, pages)}</span>
+  <span class="visually-hidden" role="status">{announcement}</span>
   <button
     type="button"
     class="icon-button"

@@ -9,15 +9,14 @@
   import type { Rect } from '../../ui/rect';
   import type { Call } from '../call.svelte';
   import type { Tile } from './tiles';
-  import { MAX_SCALE, moved, zoomedPicture, type Move, type Point } from './zoom';
+  import { DOUBLE_TAP, MAX_SCALE, moved, zoomedPicture, type Move, type Point } from './zoom';
   import { followZoom } from './zoom-gestures';
 
   /** `ratio` is the video's aspect ratio. */
   let { call, tile, rect, ratio }: { call: Call; tile: Tile; rect: Rect; ratio: number | undefined } = $props();
 
-  /** The factors of a button press and of a double tap. */
+  /** The factor of a button press. */
   const STEP = 1.5;
-  const DOUBLE_TAP = 2.5;
   /** How far an arrow key pans, in pixels. */
   const PAN_PX = 60;
   /** The minimum tile size for the zoom buttons. A smaller tile only has the one for full screen. */
@@ -132,14 +131,9 @@
     inset-inline-end: 6px;
     display: flex;
     border-radius: var(--radius-s);
+    opacity: var(--controls);
+    pointer-events: var(--controls-events, auto);
     transition: opacity 120ms ease;
-  }
-
-  /* With a mouse, the buttons cover the screen only while the pointer is on its tile or they have the focus. */
-  @media (hover: hover) {
-    :global(:not(:hover)) > .buttons:not(:focus-within) {
-      opacity: 0;
-    }
   }
 
   button {

@@ -1,16 +1,14 @@
 <script lang="ts">
   // The visible tiles in three layers: backgrounds, the videos of the slots, and names. All use the same rectangles.
-  import { raisedHands } from '@plenary/client';
-
   import { isAway } from '../../features/participants/away';
   import QualityIndicator from '../../features/quality/QualityIndicator.svelte';
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
-  import ParticipantMenu from '../ParticipantMenu.svelte';
   import { aboveCover, type Cover, coveredHeight } from './cover';
   import Divider from './Divider.svelte';
   import Maximized from './Maximized.svelte';
   import MirrorCover from './MirrorCover.svelte';
+  import MoreTile from './MoreTile.svelte';
   import { stageParts } from './parts';
   import SlotVideo from './SlotVideo.svelte';
   import type { StageLayout } from './stage-layout.svelte';
@@ -26,7 +24,7 @@
   /** The width in pixels of the buttons on a shared screen. */
   const ZOOM_BUTTONS_PX = 172;
 
-  const { whiteboards, devices, roster, permissions, notices } = $derived(call);
+  const { whiteboards, devices, roster, permissions, notices, webinar } = $derived(call);
   const { arrangement } = $derived(layout);
 
   let stage: HTMLDivElement | undefined = $state();
@@ -54,11 +52,9 @@
   const tiles = $derived(arrangement.tiles);
   const rects = $derived(
     arrangement.rects.map((rect, index) =>
-      arrangement.pair && tiles[index]?.self === true ? aboveCover(rect, layout.area, cover) : rect,
+      tiles[index]?.key === arrangement.raised ? aboveCover(rect, layout.area, cover) : rect,
     ),
   );
-  /** Whether the tile floats in the corner of the other participant's tile. */
-  const isRaised = (self: boolean): boolean => arrangement.pair && self;
 
   /** The width in pixels that the local tile covers at the bottom of the other tile. */
   const covered = $derived.by(() => {
@@ -101,18 +97,19 @@
     notices.show({ key: 'stage', title: text.call.partsNotLoaded, text: text.app.pageNotLoadedHint, stays: true });
   }
 
-  const hands = $derived(raisedHands(roster.participants));
+  /** A webinar's attendees don't know of each other's hands, so each of them would seem to be first. */
+  const handPlaces = $derived(webinar.isAttendee && webinar.hasStage ? undefined : roster.handPlaces);
   const slots = $derived(new Map(call.slots.map((slot) => [slot.key, slot])));
 </script>
 
 <div class="stage flex-fill" bind:this={stage} data-testid="stage">
   {#each tiles as tile, index (tile.key)}
     {@const rect = rects[index]}
-    {#if rect && !tile.whiteboard}
+    {#if rect && !tile.whiteboard && tile.more === undefined}
       <TileBackground
         {tile}
         {rect}
-        raised={isRaised(tile.self)}
+        raised={tile.key === arrangement.raised}
         video={isMirror(tile) ? undefined : layout.ownVideo(tile)}
         onratio={(ratio) => layout.setRatio(tile.key, ratio)}
       />
@@ -138,7 +135,18 @@
     {@const rect = rects[index]}
     {@const member = roster.participants.get(tile.participant)}
     {@const inset = rect ? coveredHeight(rect, layout.area, cover) : 0}
-    {#if rect && tile.whiteboard}
+    {#if rect && tile.more !== undefined}
+      <MoreTile count={tile.more} {rect} onclick={() => (call.openPanel = 'people')} />
+    {:else if rect && tile.whiteboard?.slides}
+      {#if parts}
+        <parts.SlideLayer
+          {call}
+          key={tile.key}
+          whiteboard={tile.whiteboard}
+          rect={{ ...rect, height: rect.height - inset }}
+        />
+      {/if}
+    {:else if rect && tile.whiteboard}
       {#if parts}<parts.WhiteboardTile
           {whiteboards}
           {roster}
@@ -153,10 +161,10 @@
         {rect}
         {inset}
         name={call.titleOf(tile)}
-        raised={isRaised(tile.self)}
+        raised={tile.key === arrangement.raised}
         covered={tile.self ? 0 : tile.source === 'screen' ? Math.min(ZOOM_BUTTONS_PX, rect.width / 2) : covered}
         speaking={tile.source === 'camera' && roster.speakers.includes(tile.participant)}
-        handPlace={tile.source === 'camera' ? hands.findIndex(({ id }) => id === tile.participant) + 1 : 0}
+        handPlace={tile.source === 'camera' ? (handPlaces?.get(tile.participant) ?? 0) : 0}
         role={tile.source === 'camera' ? member?.role : undefined}
         away={tile.source === 'camera' && isAway(member)}
         videoNotice={videoNotice(tile, call.unavailable)}
@@ -173,10 +181,11 @@
             <parts.ScreenLayer {call} {tile} {rect} ratio={layout.ratioOf(tile)} />
           {/if}
         {/snippet}
-        {#if member}<ParticipantMenu {call} {member} />{/if}
+        {#if member && parts}<parts.ParticipantMenu {call} {member} />{/if}
       </TileOverlay>
     {/if}
   {/each}
+  {#if parts && call.tiles.length === 0 && webinar.hasStage}<parts.EmptyStage />{/if}
   {#each arrangement.dividers as divider (divider.name)}
     <Divider {divider} onshare={(share) => call.view.setShare(divider.name, share)} />
   {/each}

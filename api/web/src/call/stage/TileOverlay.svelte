@@ -67,10 +67,13 @@
 
   /** The minimum tile width for showing the name followed by "(you)". */
   const OWN_NAME_PX = 140;
+  /** In a narrower tile, the guest mark would leave little of the name, so it goes to the top. */
+  const GUEST_MARK_PX = 200;
 
   const title = $derived(
     raised || (tile.self && tile.source === 'camera' && rect.width < OWN_NAME_PX) ? text.tiles.you : name,
   );
+  const isNarrow = $derived(rect.width < GUEST_MARK_PX);
   const shownRole = $derived(role === 'host' || role === 'co_host' ? peopleText.roles[role] : undefined);
 </script>
 
@@ -78,6 +81,7 @@
   class="tile"
   class:raised
   class:speaking
+  class:touched
   role="group"
   aria-label={text.tiles.description(markedName(name, tile.unverified && !tile.self), {
     role: shownRole,
@@ -100,9 +104,11 @@
   {#if audioNotice}<span class="notice audio centred fill-parent over-video">{audioNotice}</span>{/if}
   {#if away}<span class="away flex-row">
       <Icon name="clock" size={18} /><span class="truncate">{text.tiles.away}</span>
-    </span>{/if}
+    </span>{:else if isNarrow && tile.unverified && !tile.self}
+    <span class="guest flex-row over-video"><GuestMark person={tile} /></span>
+  {/if}
   <div class="corner">
-    <div class="menu over-video" class:touched>{@render children()}</div>
+    <div class="menu over-video">{@render children()}</div>
     {@render marks()}
     {#if handPlace > 0}
       <span
@@ -121,7 +127,7 @@
       {#if tile.muted && tile.source === 'camera'}<Icon name="mic-off" size={16} />{/if}
       {#if pinned}<Icon name="pin" size={16} />{:else if spotlighted}<Icon name="spotlight" size={16} />{/if}
       <span class="truncate" dir="auto">{title}</span>
-      {#if !tile.self}<GuestMark person={tile} />{/if}
+      {#if !tile.self && !isNarrow}<GuestMark person={tile} />{/if}
     </span>
     {#if shownRole && !raised}<span class="role over-video" data-testid="role">{shownRole}</span>{/if}
   </div>
@@ -129,9 +135,22 @@
 
 <style>
   .tile {
+    --controls: 1;
+
     position: absolute;
     z-index: 2;
     border-radius: var(--radius-m);
+  }
+
+  /* The name and the buttons cover a shared screen only while the user points at it, or has touched or focused it. */
+  [data-source='screen']:not(:focus-within, .touched) {
+    --controls: 0;
+  }
+
+  @media (hover: none) {
+    [data-source='screen']:not(:focus-within, .touched) {
+      --controls-events: none;
+    }
   }
 
   /* Raise the tile, so that its open menu appears above all other tiles. */
@@ -173,6 +192,7 @@
     /* The name has priority: a role that doesn't fit wraps to a second line, which is clipped. */
     height: 1.6rem;
     overflow: hidden;
+    opacity: var(--controls);
     pointer-events: none;
   }
 
@@ -213,13 +233,17 @@
 
   /* In Chromium, focus in a popover doesn't make its ancestors match :focus-within. */
   .menu:is(:focus-within, :has(:global([popover]))),
-  .touched {
+  .touched .menu {
     opacity: 1;
     pointer-events: auto;
   }
 
   /* Reveal the menu on hover only with a mouse, because phones treat a touch as hovering. */
   @media (hover: hover) {
+    .tile[data-source]:hover {
+      --controls: 1;
+    }
+
     .tile:hover .menu {
       opacity: 1;
       pointer-events: auto;
@@ -245,6 +269,13 @@
     background: var(--surface);
     color: var(--text);
     font-size: 0.86rem;
+  }
+
+  .guest {
+    position: absolute;
+    top: 6px;
+    inset-inline-start: 6px;
+    border-radius: 1em;
   }
 
   .notice {

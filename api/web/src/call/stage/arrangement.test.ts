@@ -58,7 +58,7 @@ describe('every layout', () => {
   it.each(LAYOUTS)('%s has a place for each tile, inside the area and without overlap', (layout) => {
     for (const wanted of meetings) {
       for (const area of areas) {
-        const { tiles, rects } = arrange({ ...wanted, layout }, area);
+        const { tiles, rects, raised } = arrange({ ...wanted, layout }, area);
         expect(rects).toHaveLength(tiles.length);
         expect(tiles.length).toBeGreaterThan(0);
         expect(tiles.length).toBeLessThanOrEqual(MAX_TILES);
@@ -70,11 +70,40 @@ describe('every layout', () => {
               rect.left + rect.width <= area.width + 1 &&
               rect.top + rect.height <= area.height + 1,
           ).toBe(true);
-          expect(rects.slice(0, index).some((one) => overlap(one, rect))).toBe(false);
+          const below = tiles.slice(0, index).filter((_, at) => overlap(rects[at] ?? rect, rect));
+          expect(below.map(({ source }) => source)).toEqual(tiles[index]?.key === raised ? ['camera'] : []);
         }
       }
     }
   });
+
+  it.each(LAYOUTS)('%s shows the local tile on every page', (layout) => {
+    for (const wanted of meetings)
+      for (const area of areas)
+        for (const page of [0, 1, 99]) expect(keys(arrange({ ...wanted, layout, page }, area))).toContain('me/camera');
+  });
+});
+
+it('counts everyone who is not on the first page, and lists each of them once on the later pages', () => {
+  const wanted = meeting(80, [], { speaker: 'p70' });
+  const first = arrange(wanted, WIDE);
+  expect(keys(first)).toEqual(['p70/camera', 'p0/camera', 'more', 'me/camera']);
+  expect(first.tiles[2]?.more).toBe(78);
+  expect(arrange({ ...wanted, unlisted: 400 }, WIDE).tiles[2]?.more).toBe(478);
+  const all = Array.from({ length: first.pages }, (_, page) => keys(arrange({ ...wanted, page }, WIDE))).flat();
+  expect(all.filter((key) => key.startsWith('p')).sort()).toEqual(
+    wanted.tiles
+      .slice(0, -1)
+      .map(({ key }) => key)
+      .sort(),
+  );
+});
+
+it('says where the people are beside a slide', () => {
+  const { hasSlide, people, rects } = arrange(meeting(3, ['p1']), WIDE);
+  expect(hasSlide).toBe(true);
+  expect(rects.map((rect) => people && overlap(rect, people))).toEqual([false, true, true, true, true]);
+  expect(arrange(meeting(3), WIDE)).toMatchObject({ hasSlide: false, people: undefined });
 });
 
 it('shows two people as a pair, unless somebody wants it otherwise', () => {
@@ -111,7 +140,7 @@ it('shows the speaker large, and never ourselves', () => {
 it('shows a screen and the speaker side by side, with a divider between them', () => {
   const wanted = meeting(5, ['p1'], { layout: 'side', speaker: 'p3' });
   const arrangement = arrange(wanted, WIDE);
-  expect(keys(arrangement)).toEqual(['p1/screen', 'p3/camera']);
+  expect(keys(arrangement)).toEqual(['p1/screen', 'p3/camera', 'me/camera']);
   expect(arrangement.dividers).toMatchObject([{ name: 'side' }]);
   const [screen, speaker] = arrange({ ...wanted, shares: { side: 0.3 } }, WIDE).rects;
   expect(size(screen ?? (WIDE as Rect))).toBeLessThan(size(speaker ?? (WIDE as Rect)));
@@ -143,20 +172,24 @@ it('has room for fewer people on a phone, and shows who speaks on the first page
   const everybody = Array.from({ length: speaking.pages }, (_, page) =>
     keys(arrange(meeting(24, [], { speaker: 'p23', recent: ['p20', 'p23'], page }), PHONE)),
   );
-  expect(new Set(everybody.flat()).size).toBe(25);
+  expect(new Set(everybody.flat().filter((key) => key !== 'more')).size).toBe(25);
 });
 
 it('leaves out the others where a screen and the speaker need the room', () => {
   expect(keys(arrange(meeting(7, ['p1'], { layout: 'speaker', speaker: 'p3' }), PHONE))).toEqual([
     'p1/screen',
     'p3/camera',
+    'me/camera',
   ]);
   expect(keys(arrange(meeting(7, ['p1'], { layout: 'speaker', speaker: 'p3' }), WIDE)).length).toBeGreaterThan(4);
 });
 
 it('leaves everybody in place when one of the speakers is replaced', () => {
-  const before = keys(arrange(meeting(60, [], { speaker: 'p50', recent: ['p40', 'p50', 'p45'] }), WIDE));
-  const now = keys(arrange(meeting(60, [], { speaker: 'p55', recent: ['p40', 'p55', 'p45'] }), WIDE));
+  const first = arrange(meeting(60, [], { speaker: 'p50', recent: ['p40', 'p50', 'p45'] }), WIDE);
+  const before = keys(first);
+  const now = keys(
+    arrange(meeting(60, [], { speaker: 'p55', recent: ['p40', 'p55', 'p45'], seats: first.seats }), WIDE),
+  );
   expect(now.flatMap((key, index) => (key === before[index] ? [] : [key]))).toEqual(['p55/camera']);
 });
 

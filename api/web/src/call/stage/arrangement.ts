@@ -3,6 +3,7 @@ import type { DividerName, LayoutName, Shares } from '../../storage/prefs';
 import type { Rect } from '../../ui/rect';
 import {
   cameraShape,
+  cornerOf,
   divide,
   GAP,
   gridCapacity,
@@ -13,7 +14,8 @@ import {
   type Area,
   type Shape,
 } from './layout';
-import { MAX_TILES, pageOf, withSpeakers, type Tile } from './tiles';
+import { foremost, NO_SEATS, rankOfTile, RANKS, seat, type Seats } from './seats';
+import { MAX_TILES, moreTile, pageOf, type Tile } from './tiles';
 
 /**
  * - `auto`: a grid, or shared screens with the other tiles beside them.
@@ -46,6 +48,14 @@ export interface Arrangement {
   rects: Rect[];
   /** Whether this is a one-to-one call, with a small local tile in the corner of the remote tile. */
   pair: boolean;
+  /** The key of the local tile, if it floats in the corner of another. */
+  raised: string | undefined;
+  /** Whether a shared screen, a whiteboard or slides are shown large. */
+  hasSlide: boolean;
+  /** The part of the area beside them, if there is one. */
+  people: Rect | undefined;
+  /** Who is on the first page. Pass it to the next arrangement. */
+  seats: Seats;
   /** Whether one shared screen has the whole window. */
   isMaximized: boolean;
   dividers: Divider[];
@@ -62,8 +72,8 @@ export interface Wanted {
   large: readonly string[];
   /** The active or most recent speaker; never the local participant. */
   speaker: string | undefined;
-  /** Recent speakers, each at a stable index. */
   recent: readonly string[];
+  seats?: Seats;
   page: number;
   shares: Shares;
   /** The key of the only tile to show. */
@@ -74,15 +84,29 @@ export interface Wanted {
 
 /** Small tiles beside a screen and large tiles are dropped unless this many fit, to avoid pages with one person. */
 const MIN_BESIDE = 4;
+/** A smaller page has no room for the tile that counts the others. */
+const MIN_WITH_COUNT = 4;
+
+const isOwn = ({ self, source }: Tile): boolean => self && source === 'camera';
 
 export function arrange(wanted: Wanted, area: Area): Arrangement {
   const page = { left: 0, top: 0, ...area };
-  const plain = { pair: false, isMaximized: false, dividers: [], page: 0, pages: 1 };
+  const plain = {
+    pair: false,
+    raised: undefined,
+    hasSlide: false,
+    people: undefined,
+    isMaximized: false,
+    dividers: [],
+  };
+  const onePage = { seats: wanted.seats ?? NO_SEATS, page: 0, pages: 1 };
   const maximized = wanted.tiles.find(({ key }) => key === wanted.maximized);
-  if (maximized !== undefined) return { ...plain, tiles: [maximized], rects: [page], isMaximized: true };
+  if (maximized !== undefined)
+    return { ...plain, ...onePage, tiles: [maximized], rects: [page], hasSlide: true, isMaximized: true };
   const [other, own] = pairOf(wanted) ?? [];
   const pair = other && own && pairLayout(area, wanted.ratioOf(other), wanted.ratioOf(own));
-  if (pair !== undefined) return { ...plain, tiles: wanted.tiles, rects: pair, pair: true };
+  if (pair !== undefined)
+    return { ...plain, ...onePage, tiles: wanted.tiles, rects: pair, pair: true, raised: own?.key };
   let groups = groupsOf(wanted);
   let { parts, dividers } = place(groups, page, wanted.shares);
   const [, , third] = parts;
@@ -90,37 +114,67 @@ export function arrange(wanted: Wanted, area: Area): Arrangement {
     groups = groups.slice(0, 2);
     ({ parts, dividers } = place(groups, page, wanted.shares));
   }
-  const [fixed, others] = [groups.slice(0, -1), groups.at(-1)];
-  const first = fixed.flatMap(({ tiles }) => tiles);
-  const rest = others?.tiles ?? [];
-  const part = parts.at(-1);
   // Large tiles and screens stay on every page; the remaining tiles are paginated.
-  const room = part === undefined ? MAX_TILES : gridCapacity(part, Math.max(1, MAX_TILES - first.length));
-  const size = others?.name === 'others' ? room : rest.length;
-  const shown = pageOf(withSpeakers(rest, size, speakersFor(wanted, size)), wanted.page, Math.max(1, size));
-  const rects = [...fixed.map(({ tiles }) => tiles), shown.tiles].flatMap((tiles, index) => {
+  const fixed = groups.filter(({ name }) => name !== 'others').map(({ tiles }) => tiles);
+  const [last, part] = [groups.at(-1), parts.at(-1)];
+  const room = part && gridCapacity(part, Math.max(1, MAX_TILES - fixed.flat().length));
+  const shown = last?.name === 'others' && room ? paginate(wanted, last.tiles, room) : { ...onePage, tiles: [] };
+  const tiles = [...fixed.flat(), ...shown.tiles];
+  const rects = [...fixed, shown.tiles].flatMap((group, index) => {
     const at = parts[index];
     if (at === undefined) return [];
     // A lone screen takes its whole part, which is the room for zooming. A whiteboard has no fixed shape anyway.
-    if (tiles.length === 1 && tiles[0]?.source === 'screen') return [at];
+    if (group.length === 1 && group[0]?.source === 'screen') return [at];
     return gridIn(
       at,
-      tiles.map((tile) => shapeOf(tile, wanted.ratioOf(tile))),
+      group.map((tile) => shapeOf(tile, wanted.ratioOf(tile))),
     );
   });
-  const pages =
-    others?.name === 'others' ? Math.ceil((rest.length + (wanted.unlisted ?? 0)) / Math.max(1, size)) : shown.pages;
-  return { ...plain, tiles: [...first, ...shown.tiles], rects, dividers, page: shown.page, pages };
+  // Without the small tiles, the local one floats over the last large person.
+  const below = last?.name === 'large' ? rects.at(-1) : undefined;
+  const raised = below && wanted.tiles.find((tile) => isOwn(tile) && !tiles.includes(tile));
+  if (below && raised) {
+    tiles.push(raised);
+    rects.push(cornerOf(below, wanted.ratioOf(raised)));
+  }
+  const hasSlide = groups[0]?.name === 'screens';
+  const people = hasSlide && groups.length > 1 ? part : undefined;
+  return { ...plain, ...shown, tiles, rects, dividers, raised: raised?.key, hasSlide, people };
+}
+
+/** The first page has those who matter and counts the rest, whom later pages list. The local tile ends every page. */
+function paginate(
+  wanted: Wanted,
+  tiles: Tile[],
+  room: number,
+): Pick<Arrangement, 'tiles' | 'seats' | 'page' | 'pages'> {
+  const { unlisted = 0 } = wanted;
+  const [own, others] = [tiles.filter(isOwn), tiles.filter((tile) => !isOwn(tile))];
+  const size = Math.max(own.length + 1, room);
+  const hasCount = tiles.length + unlisted > size && size >= MIN_WITH_COUNT;
+  const reserved = own.length + Number(hasCount);
+  const seats = seat(wanted.seats ?? NO_SEATS, others, (tile) => rankIn(wanted, tile), size, reserved);
+  const seated = seats.keys.flatMap((key) => others.find((tile) => tile.key === key) ?? []);
+  const isPlain = (tile: Tile): number => Number(rankOfTile(tile) > RANKS.camera);
+  const unseated = others.filter((tile) => !seated.includes(tile)).sort((one, other) => isPlain(one) - isPlain(other));
+  const hidden = unseated.length + unlisted;
+  const pages = 1 + Math.ceil(hidden / (size - own.length));
+  if (wanted.page <= 0 || unseated.length === 0)
+    return { tiles: [...seated, ...(hasCount ? [moreTile(hidden)] : []), ...own], seats, page: 0, pages };
+  const later = pageOf(unseated, wanted.page - 1, size - own.length);
+  return { tiles: [...later.tiles, ...own], seats, page: later.page + 1, pages };
+}
+
+/** A tile's rank, which speaking improves. Screens come before all people. */
+function rankIn({ speaker, recent }: Wanted, tile: Tile): number {
+  if (tile.source === 'screen') return RANKS.speaker - 1;
+  if (tile.participant === speaker) return RANKS.speaker;
+  return Math.min(rankOfTile(tile), recent.includes(tile.participant) ? RANKS.recent : RANKS.rest);
 }
 
 /** A screen is never cropped, so its tile has exactly its shape. */
 function shapeOf({ source }: Tile, ratio = WIDESCREEN): Shape {
   return source === 'screen' ? { min: ratio, max: ratio } : cameraShape(ratio);
-}
-
-/** The speakers kept on the first page. Small pages keep only the active speaker, so that few tiles move. */
-function speakersFor({ speaker, recent }: Wanted, size: number): readonly string[] {
-  return size >= recent.length * 2 ? recent : speaker === undefined ? [] : [speaker];
 }
 
 interface Group {
@@ -136,7 +190,8 @@ function groupsOf({ tiles, layout, large, speaker }: Wanted): Group[] {
   const screens = pinnedScreens.length > 0 ? pinnedScreens : allScreens.slice(0, MAX_TILES);
   let people = chosen.filter(({ source }) => source === 'camera');
   if (people.length === 0 && (layout === 'speaker' || layout === 'side')) people = speakerOf(tiles, speaker);
-  const others = tiles.filter((tile) => !screens.includes(tile) && !people.includes(tile));
+  const placed = new Set([...screens, ...people]);
+  const others = tiles.filter((tile) => !placed.has(tile));
   const isAlone = layout === 'side' && screens.length > 0 && people.length > 0;
   const groups: Group[] = [
     { name: 'screens', tiles: screens },
@@ -146,10 +201,10 @@ function groupsOf({ tiles, layout, large, speaker }: Wanted): Group[] {
   return groups.filter((group) => group.tiles.length > 0);
 }
 
-/** The active or most recent speaker; the first participant until someone has spoken. */
+/** The active or most recent speaker; the participant who matters most until someone has spoken. */
 function speakerOf(tiles: Tile[], speaker: string | undefined): Tile[] {
   const others = tiles.filter(({ source, self }) => source === 'camera' && !self);
-  const tile = others.find(({ participant }) => participant === speaker) ?? others[0];
+  const tile = others.find(({ participant }) => participant === speaker) ?? foremost(others);
   return tile === undefined ? [] : [tile];
 }
 

@@ -1,4 +1,19 @@
-// The parts of the stage for whiteboards and shared screens. They form one chunk, which is not needed to join a call.
+// The parts of the call's page that are not needed to join a call. They form one chunk.
+import { leftOutText, otherDeviceText } from '../../features/participants/en-live';
+import { webinarText } from '../../features/webinars/en-live';
+import { translateGroups } from '../../ui/live-texts';
+
+export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
+export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
+export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
 export { default as DrawingTools } from '../../features/whiteboards/DrawingTools.svelte';
 export { default as WhiteboardTile } from '../../features/whiteboards/WhiteboardTile.svelte';
+export { default as SoundBanner } from '../devices/SoundBanner.svelte';
+export { default as FloatingWindow } from '../floating/FloatingWindow.svelte';
+export { default as LeftOutWarning } from '../LeftOutWarning.svelte';
+export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
 export { default as ScreenLayer } from './ScreenLayer.svelte';
+export { default as SlideLayer } from './SlideLayer.svelte';
+
+export const loadTexts = (): Promise<void> =>
+  translateGroups({ leftOut: leftOutText, otherDevice: otherDeviceText, webinar: webinarText });

@@ -86,11 +86,16 @@ export function pairLayout(area: Area, other: number | undefined, own: number | 
   if (large === undefined) return [];
   if (isPortrait(large) !== isPortrait(area) && sizeOf([large]) < MIN_PAIR_FILL * area.width * area.height)
     return undefined;
+  return [large, cornerOf(large, own)];
+}
+
+/** The place of the local tile, whose video has the ratio `own`, in the corner of another tile. */
+export function cornerOf(large: Rect, own: number | undefined): Rect {
   const ratio = Math.min(WIDESCREEN, Math.max(MIN_VISIBLE, own ?? large.width / large.height));
   const longSide = Math.min(Math.max(Math.max(large.width, large.height) * 0.2, 96), 280);
   const [width, height] = ratio < 1 ? [longSide * ratio, longSide] : [longSide, longSide / ratio];
-  const left = large.left + large.width - width - GAP * 1.6;
-  return [large, rounded({ left, top: large.top + large.height - height - GAP * 1.6, width, height })];
+  const left = large.left + Math.max(0, large.width - width - GAP * 1.6);
+  return rounded({ left, top: large.top + Math.max(0, large.height - height - GAP * 1.6), width, height });
 }
 
 /** The smallest tile, in pixels, that still shows a face well. */

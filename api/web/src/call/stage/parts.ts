@@ -1,3 +1,3 @@
-import { OnDemand } from '../on-demand.svelte';
+import { OnDemand, withTexts } from '../on-demand.svelte';
 
-export const stageParts = new OnDemand(() => import('./late-parts'));
+export const stageParts = new OnDemand(() => import('./late-parts').then(withTexts));

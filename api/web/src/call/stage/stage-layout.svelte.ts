@@ -5,6 +5,7 @@ import { SvelteMap } from 'svelte/reactivity';
 import type { Call } from '../call.svelte';
 import { arrange } from './arrangement';
 import { WIDESCREEN, type Area } from './layout';
+import { NO_SEATS } from './seats';
 import type { Tile } from './tiles';
 
 /** The minimum stage height for showing tiles. An open panel can leave too little height to show a face. */
@@ -26,13 +27,15 @@ const PLACEHOLDER_AREA: Area = { width: 640, height: 360 };
 
 export class StageLayout {
   area = $state.raw(NONE);
+  /** Not reactive: it only carries the places from one arrangement to the next. */
+  #seats = NO_SEATS;
   readonly arrangement = $derived.by(() => {
-    const { view, roster, isJoined } = this.call;
+    const { view, roster, webinar, isJoined } = this.call;
     const [tiles, area] = isJoined ? [this.call.tiles, this.area] : [[PLACEHOLDER], PLACEHOLDER_AREA];
     const { layout, speaker, recent, page, shares, maximized } = view;
     const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
-    const unlisted = roster.count - roster.participants.size;
-    return arrange(
+    const unlisted = webinar.hasStage ? 0 : roster.count - roster.participants.size;
+    const arrangement = arrange(
       {
         tiles,
         unlisted,
@@ -40,6 +43,7 @@ export class StageLayout {
         layout,
         speaker,
         recent,
+        seats: this.#seats,
         page,
         shares,
         maximized,
@@ -47,6 +51,8 @@ export class StageLayout {
       },
       area.height < MIN_HEIGHT_PX ? NONE : area,
     );
+    this.#seats = isJoined ? arrangement.seats : NO_SEATS;
+    return arrangement;
   });
   /** The aspect ratios of the videos: remote ones by slot key, local ones by tile key. */
   readonly #ratios = new SvelteMap<string, number>();
@@ -64,9 +70,9 @@ export class StageLayout {
     if (Math.abs(ratio / (this.#ratios.get(key) ?? WIDESCREEN) - 1) > MIN_RATIO_CHANGE) this.#ratios.set(key, ratio);
   }
 
-  ownVideo({ self, source }: Tile): MediaStreamTrack | undefined {
+  ownVideo({ self, source, more }: Tile): MediaStreamTrack | undefined {
     const { screen, media } = this.call.devices;
-    if (!self) return undefined;
+    if (!self || more !== undefined) return undefined;
     return source === 'screen' ? screen.video : media.cameraOn ? media.camera : undefined;
   }
 }

@@ -1,8 +1,11 @@
 // The tiles of a call, their order and pages, and the subscriptions for them. Pure.
 import {
+  firstDeviceOf,
   hasTrack,
   isMuted,
+  raisedHands,
   type Interest,
+  type Member,
   type Participants,
   type VideoSource,
   type WantedTrack,
@@ -11,6 +14,7 @@ import {
 
 import { text } from '../../text';
 import type { Rect } from '../../ui/rect';
+import { RANKS } from './seats';
 
 export interface Tile {
   /** The participant is a guest. */
@@ -26,24 +30,26 @@ export interface Tile {
   reconnecting: boolean;
   /** The tile shows a whiteboard, which is laid out like a shared screen. */
   whiteboard?: WhiteboardInfo;
+  /** One of `RANKS`, by what the roster says. */
+  rank?: number;
+  /** The tile only counts this many people who are not shown. */
+  more?: number;
 }
 
 /** The maximum tiles per page. With more, faces would be too small, and each tile needs a video decoder. */
 export const MAX_TILES = 25;
 
+/** How many raised hands come before the cameras. */
+const NEXT_HANDS = 3;
+
+/** The tiles that show no participant. As they count as local, nothing is subscribed for them. */
+const LOCAL = { participant: '', name: '', self: true, muted: false, reconnecting: false };
+
 export function whiteboardTile(whiteboard: WhiteboardInfo): Tile {
-  const { id, name } = whiteboard;
-  return {
-    key: `whiteboard/${id}`,
-    participant: '',
-    source: 'screen',
-    name,
-    self: true,
-    muted: false,
-    reconnecting: false,
-    whiteboard,
-  };
+  return { ...LOCAL, key: `whiteboard/${whiteboard.id}`, source: 'screen', name: whiteboard.name, whiteboard };
 }
+
+export const moreTile = (more: number): Tile => ({ ...LOCAL, key: 'more', source: 'camera', more });
 
 /**
  * Shared screens first, then remote participants, then the local one. `ownScreen` includes the local shared screen.
@@ -52,27 +58,41 @@ export function tilesOf(participants: Participants, self: string | undefined, ow
   const screens: Tile[] = [];
   const others: Tile[] = [];
   const own: Tile[] = [];
+  const nextHands = raisedHands(participants).slice(0, NEXT_HANDS);
   for (const member of participants.values()) {
-    const common = {
-      unverified: member.unverified,
-      participant: member.id,
-      self: member.id === self,
-      muted: isMuted(member),
-      reconnecting: member.reconnecting === true,
-    };
-    const camera: Tile = { ...common, key: `${member.id}/camera`, source: 'camera', name: member.name };
-    (camera.self ? own : others).push(camera);
+    const camera = cameraTile(member, member.id === self, rankOf(member, nextHands));
+    if (camera.self) own.push(camera);
+    // A second device that is neither seen nor heard would only repeat its owner's name.
+    else if (firstDeviceOf(member) === undefined || !camera.muted || hasCamera(member)) others.push(camera);
     if (hasTrack(member, 'screen') && (!camera.self || ownScreen)) {
-      screens.push({
-        ...common,
-        key: `${member.id}/screen`,
-        source: 'screen',
-        name: text.tiles.screen(member.name),
-        muted: false,
-      });
+      const name = text.tiles.screen(member.name);
+      screens.push({ ...camera, key: `${member.id}/screen`, source: 'screen', name, muted: false });
     }
   }
   return [...screens, ...others, ...own];
+}
+
+/** A member is replaced when it changes. The others keep their tiles, which then need no rendering. */
+const cameraTiles = new WeakMap<Member, Tile>();
+
+function cameraTile(member: Member, self: boolean, rank: number): Tile {
+  const known = cameraTiles.get(member);
+  if (known?.self === self && known.rank === rank) return known;
+  const { id, name, unverified, reconnecting = false } = member;
+  const state = { muted: isMuted(member), reconnecting, rank };
+  const tile: Tile = { key: `${id}/camera`, participant: id, source: 'camera', name, unverified, self, ...state };
+  cameraTiles.set(member, tile);
+  return tile;
+}
+
+const hasCamera = ({ tracks }: Member): boolean => tracks.some(({ source, muted }) => source === 'camera' && !muted);
+
+function rankOf(member: Member, nextHands: readonly Member[]): number {
+  if (member.role === 'host') return RANKS.host;
+  if (member.role !== 'attendee' || member.stage === 'accepted' || hasTrack(member, 'screen')) return RANKS.presenter;
+  if (nextHands.includes(member)) return RANKS.nextHand;
+  if (hasCamera(member)) return RANKS.camera;
+  return member.hand_raised_at === undefined ? RANKS.rest : RANKS.hand;
 }
 
 export interface Page {
@@ -86,24 +106,6 @@ export function pageOf(tiles: Tile[], page: number, size = MAX_TILES): Page {
   const pages = Math.max(1, Math.ceil(tiles.length / size));
   const shown = Math.min(Math.max(0, page), pages - 1);
   return { tiles: tiles.slice(shown * size, (shown + 1) * size), page: shown, pages };
-}
-
-/**
- * Swaps speakers onto the first page of `size` tiles. A speaker's position depends only on their index, so replacing
- * one speaker doesn't move the other speakers.
- */
-export function withSpeakers(tiles: Tile[], size: number, speakers: readonly string[]): Tile[] {
-  const order = [...tiles];
-  const isThere = (index: number): boolean => speakers.includes(tiles[index]?.participant ?? '');
-  for (const [index, participant] of speakers.entries()) {
-    const from = tiles.findIndex((tile) => tile.participant === participant);
-    if (from < size) continue;
-    let to = size - 1 - index;
-    while (to >= 0 && isThere(to)) to -= speakers.length;
-    const [speaker, other] = [tiles[from], tiles[to]];
-    if (speaker !== undefined && other !== undefined) [order[to], order[from]] = [speaker, other];
-  }
-  return order;
 }
 
 /** The subscriptions for the tiles of a page, in their order. `scale` is `devicePixelRatio`. */

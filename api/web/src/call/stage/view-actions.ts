@@ -25,6 +25,8 @@ export function viewActions(call: Call, member: Member): MenuAction[] {
     icon: 'spotlight',
     run: () => call.moderation.hostControls.setSpotlight(member.id, !isShown),
   };
+  // The audience has no tiles, and a spotlight would put someone on stage without asking them.
+  if (call.webinar.isInAudience(member)) return [];
   return [
     pin('pin', `${member.id}/camera`, text.view.pinPerson),
     ...(isSharing ? [pin('pin-screen', `${member.id}/screen`, text.view.pinScreen)] : []),

@@ -17,13 +17,11 @@ export class View {
   page = $state(0);
   /** The active or most recent speaker; never the local participant. */
   speaker = $state<string | undefined>();
-  /** Recent speakers, each at a stable index. */
+  /** Recent speakers, the latest last. */
   recent = $state.raw<readonly string[]>([]);
   /** The zoom of shared screens, by tile key. */
   #zooms = $state.raw<Partial<Record<string, Zoom>>>({});
   readonly #active = new ActiveSpeaker();
-  /** The participants in `recent`, least recent speaker first. */
-  #bySilence: string[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   setLayout(layout: LayoutName): void {
@@ -90,13 +88,6 @@ export class View {
 
   #remember(speaker: string | undefined): void {
     if (speaker === undefined) return;
-    this.#bySilence = [...this.#bySilence.filter((id) => id !== speaker), speaker];
-    if (this.recent.includes(speaker)) return;
-    if (this.recent.length < RECENT_SPEAKERS) {
-      this.recent = [...this.recent, speaker];
-    } else {
-      const silent = this.#bySilence.shift();
-      this.recent = this.recent.map((id) => (id === silent ? speaker : id));
-    }
+    this.recent = [...this.recent.filter((id) => id !== speaker), speaker].slice(-RECENT_SPEAKERS);
   }
 }

@@ -15,6 +15,8 @@ export interface Zoom extends Point {
 
 export const WHOLE: Zoom = { scale: 1, x: 0.5, y: 0.5 };
 export const MAX_SCALE = 5;
+/** The factor by which a double tap zooms in. */
+export const DOUBLE_TAP = 2.5;
 
 /** The rectangle of the picture, which leaves no more of the tile empty than it must. `ratio` is width / height. */
 export function zoomedPicture(tile: Area, ratio = WIDESCREEN, { scale, x, y } = WHOLE): Rect {

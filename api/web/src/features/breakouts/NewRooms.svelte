@@ -3,12 +3,13 @@
   import { Requests } from '../../rest/requests.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
+  import { roomPanelText } from './en-live';
 
   let { breakouts }: { breakouts: BreakoutState } = $props();
 
-  type How = keyof typeof breakoutsText.create.hows;
+  type How = keyof typeof roomPanelText.create.hows;
 
-  const words = breakoutsText.create;
+  const words = roomPanelText.create;
   const HOWS = Object.keys(words.hows) as How[];
   /** The server's limit on the number of rooms. */
   const MAX_ROOMS = 100;

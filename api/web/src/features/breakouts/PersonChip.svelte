@@ -7,6 +7,7 @@
   import GuestMark from '../participants/GuestMark.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { breakoutsText } from './en';
+  import { roomPanelText } from './en-live';
 
   interface Props {
     roster: Roster;
@@ -116,7 +117,7 @@
   </button>
   {#if isOpen}
     <Menu
-      label={breakoutsText.manage.move(known)}
+      label={roomPanelText.manage.move(known)}
       {items}
       shortcuts={false}
       testid="room-menu"

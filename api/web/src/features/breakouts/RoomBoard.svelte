@@ -1,6 +1,7 @@
 <script lang="ts">
   // The hosts' board of breakout rooms. Hosts move people by dragging them or through their menu.
   import type { Member } from '@plenary/client';
+  import { SvelteMap } from 'svelte/reactivity';
 
   import { Requests } from '../../rest/requests.svelte';
   import ActionMenu from '../../ui/ActionMenu.svelte';
@@ -11,20 +12,31 @@
   import type { Roster } from '../participants/roster.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
+  import { roomPanelText } from './en-live';
   import PersonChip from './PersonChip.svelte';
 
   let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
 
-  const words = breakoutsText.manage;
+  const words = roomPanelText.manage;
   const SETTINGS = ['participants_choose', 'participants_may_return', 'assign_latecomers'] as const;
-  /** The maximum number of people rendered, to keep the board fast. The rest can still be assigned randomly. */
-  const MAX_SHOWN = 150;
+  /** The number of people rendered at first in all rooms together, to keep the board fast. */
+  const MAX_SHOWN = 120;
+  const MIN_PER_ROOM = 2;
+  /** How many more people a room shows with each click. */
+  const STEP = 50;
 
   const requests = new Requests();
   const { run } = requests;
   const { client } = $derived(breakouts);
   const mainRoom = $derived(breakouts.isOpen ? breakoutsText.mainRoom : words.unassigned);
   const places = $derived([{ id: undefined, name: mainRoom }, ...breakouts.rooms]);
+  const perRoom = $derived.by(() => {
+    const sizes = [...breakouts.groups.values()].map(({ length }) => length).filter((size) => size > 0);
+    const total = sizes.reduce((sum, size) => sum + size, 0);
+    return total <= MAX_SHOWN ? total : Math.max(MIN_PER_ROOM, Math.floor(MAX_SHOWN / sizes.length));
+  });
+  /** The number of people that the user has asked to see, by room. */
+  const expanded = new SvelteMap<string | undefined, number>();
   /** The room over which a person is dragged. */
   let over = $state<string | undefined>();
   let announcement = $state('');
@@ -73,6 +85,7 @@
 <div class="board one-column" data-testid="room-board">
   {#each places as { id, name } (id ?? '')}
     {@const people = breakouts.groups.get(id) ?? []}
+    {@const shown = Math.max(perRoom, expanded.get(id) ?? 0)}
     <section class:over={over === (id ?? '')} aria-label={name} data-room={id ?? ''}>
       <header class="flex-row">
         <div class="wrap-text">
@@ -99,7 +112,7 @@
         {/if}
       </header>
       <ul class="bare-list">
-        {#each people.slice(0, MAX_SHOWN) as member (member.id)}
+        {#each people.slice(0, shown) as member (member.id)}
           <li {@attach (item) => follow(item, member.id)}>
             <PersonChip
               {roster}
@@ -112,18 +125,27 @@
           </li>
         {/each}
       </ul>
-      {#if people.length > MAX_SHOWN}<p class="panel-hint">{breakoutsText.more(people.length - MAX_SHOWN)}</p>{/if}
+      {#if people.length > shown}
+        <button
+          type="button"
+          class="button plain small"
+          data-testid="more-in-room"
+          onclick={() => expanded.set(id, shown + STEP)}
+        >
+          {breakoutsText.more(people.length - shown)}
+        </button>
+      {/if}
     </section>
   {/each}
 </div>
 <p class="visually-hidden" role="status">{announcement}</p>
 <p class="panel-hint">{words.howToMove}</p>
 <div class="settings">
-  <Section title={breakoutsText.settings.title} testid="room-settings" open={false}>
+  <Section title={roomPanelText.settings.title} testid="room-settings" open={false}>
     <div class="switches tight-stack">
       {#each SETTINGS as setting (setting)}
         <Switch
-          label={breakoutsText.settings[setting]}
+          label={roomPanelText.settings[setting]}
           on={breakouts.settings[setting]}
           testid={setting}
           onchange={(on) => run(client.change({ [setting]: on }))}

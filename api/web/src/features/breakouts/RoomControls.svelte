@@ -10,10 +10,11 @@
   import type { BreakoutState } from './breakouts.svelte';
   import Countdown from './Countdown.svelte';
   import { breakoutsText } from './en';
+  import { roomPanelText } from './en-live';
 
   let { breakouts, permissions }: { breakouts: BreakoutState; permissions: Permissions } = $props();
 
-  const { control: words, manage } = breakoutsText;
+  const { control: words, manage } = roomPanelText;
   /** The selectable time limits, in minutes; 0 means no limit. */
   const TIMES = [0, 5, 10, 15, 20, 30, 45, 60, 90];
   const MORE_MINUTES = 5;

@@ -1,4 +1,4 @@
-// English texts for breakout rooms.
+// English texts for breakout rooms. Those that only the hosts' panel shows are in `en-live.ts`.
 import { counted, list, number, people } from '../../text/english';
 import { translated } from '../../text/translation';
 
@@ -52,48 +52,5 @@ export const breakoutsText = translated('breakouts', {
         ? `The breakout rooms close in ${minutes(seconds / 60)}.`
         : `The breakout rooms close in ${number(seconds)} seconds.`,
     moved: (name: string, room: string) => `${name} was moved to ${room}.`,
-  },
-
-  /** Texts for hosts. */
-  create: {
-    intro:
-      'Split the meeting into smaller groups. People see and hear only others in the same room. You can join any room.',
-    count: 'Number of rooms',
-    how: 'Assign participants',
-    hows: { random: 'Assign randomly', manual: 'Assign manually', choose: 'Let participants choose a room' },
-    create: 'Create rooms',
-  },
-  manage: {
-    rename: (room: string) => `Name of ${room}`,
-    add: 'Add room',
-    delete: 'Delete room',
-    deleteAll: 'Delete all rooms',
-    deleteQuestion: 'Delete all breakout rooms?',
-    unassigned: 'Not assigned',
-    /** Shown in an empty room. */
-    empty: 'No one yet',
-    howToMove: 'To move someone, drag them into a room, or select their name and choose a room.',
-    move: (name: string) => `Room for ${name}`,
-    distribute: 'Assign randomly',
-    shuffle: 'Shuffle everyone',
-    download: 'Download attendance',
-  },
-  control: {
-    time: 'Time limit',
-    noLimit: 'No time limit',
-    minutes,
-    open: 'Open rooms',
-    addTime: (count: number) => `Add ${minutes(count)}`,
-    close: 'Close rooms',
-    closeNow: 'Close now',
-    broadcast: 'Message to all rooms',
-    send: 'Send to all rooms',
-    sent: 'Message sent to all rooms.',
-  },
-  settings: {
-    title: 'Options',
-    participants_choose: 'People can choose their room',
-    participants_may_return: 'People can return to the main room',
-    assign_latecomers: 'Automatically assign people who join later',
   },
 });

@@ -32,12 +32,12 @@
     z-index: 12;
     inset-inline: 0;
     /* `--covered` is the height of the notices of a call. */
-    bottom: max(0.8rem, var(--covered, 0px));
+    bottom: var(--captions-bottom, max(0.8rem, var(--covered, 0px)));
     display: flex;
     flex-direction: column-reverse;
     width: fit-content;
     max-width: min(52rem, calc(100% - 1rem));
-    max-height: min(8.2em, 60%);
+    max-height: var(--captions-max, min(8.2em, 60%));
     margin: 0 auto;
     padding: 0.3em 0.7em;
     overflow: hidden;

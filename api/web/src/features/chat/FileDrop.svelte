@@ -6,8 +6,17 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { ChatState } from './chat.svelte';
 
-  let { chat, permissions }: { chat: ChatState; permissions: Permissions } = $props();
+  interface Props {
+    chat: ChatState;
+    permissions: Permissions;
+    /** Takes a single presentation that is dropped outside the chat. Set only if the user may present. */
+    onslides?: ((file: File) => void) | undefined;
+  }
 
+  let { chat, permissions, onslides }: Props = $props();
+
+  /** Only PDF can be presented. For the other formats, the user is told how to convert them. */
+  const SLIDES = /\.(?:pdf|pptx?|odp|key)$/iu;
   /** A drag counts as ended after this long without `dragover`, as browsers don't always report its end. */
   const GONE_MS = 600;
 
@@ -33,7 +42,11 @@
     leave();
     if (event.defaultPrevented || event.dataTransfer === null || !hasFiles(event.dataTransfer)) return;
     event.preventDefault();
-    if (permissions.allows('chat') && permissions.allows('share_files')) chat.attach(filesIn(event.dataTransfer));
+    const dropped = filesIn(event.dataTransfer);
+    const [file, another] = dropped.files;
+    const isInChat = event.target instanceof Element && event.target.closest('[data-testid=panel-chat]') !== null;
+    if (onslides && file && !another && !isInChat && SLIDES.test(file.name)) onslides(file);
+    else chat.attachIfAllowed(dropped, permissions);
   }
 </script>
 

@@ -8,6 +8,7 @@ import { filesText } from '../files/en';
 import { fileError } from '../files/file-errors';
 import { FileMessage, FileMessages } from '../files/file-messages.svelte';
 import { ImageCache } from '../files/image-cache';
+import type { Permissions } from '../moderation/permissions.svelte';
 import type { Named } from '../participants/names';
 import { chatError } from './chat-errors';
 import { isForUs, NoticeLimit, summaryOf } from './chat-view';
@@ -174,6 +175,11 @@ export class ChatState {
     const fit = this.attachments.add(files);
     this.attachmentProblem = !fit ? filesText.tooMany(MAX_FILES) : hasFolder ? filesText.folder : '';
     this.focusRequests++;
+  }
+
+  /** Like `attach`, for files from outside the composer. If they are not allowed, a notice says why. */
+  attachIfAllowed(dropped: DroppedFiles, permissions: Permissions): void {
+    if (permissions.allows('chat') && permissions.allows('share_files')) this.attach(dropped);
   }
 
   /**

@@ -2,7 +2,7 @@
   // Announces to screen readers that a participant is away.
   import type { Member } from '@plenary/client';
 
-  import { addedMembers } from './announcements';
+  import { addedMembers, MAX_NAMES } from './announcements';
   import { isAway } from './away';
   import { awayText } from './en';
   import type { Roster } from './roster.svelte';
@@ -16,7 +16,9 @@
 
   let before: Member[] = [];
   $effect(() => {
-    const added = addedMembers(before, away).filter(({ id }) => roster.isNews(id));
+    const added = addedMembers(before, away)
+      .filter(({ id }) => roster.isNews(id))
+      .slice(0, MAX_NAMES);
     if (added.length > 0) announcement = awayText.announcement(added.map((member) => roster.nameOf(member)));
     // Clear the text, because screen readers announce only changes.
     else if (away.length < before.length) announcement = '';

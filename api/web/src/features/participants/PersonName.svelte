@@ -9,7 +9,8 @@
   import GuestMark from './GuestMark.svelte';
   import type { Roster } from './roster.svelte';
 
-  let { roster, member }: { roster: Roster; member: Member } = $props();
+  /** `note` is added to the status. */
+  let { roster, member, note }: { roster: Roster; member: Member; note?: string | undefined } = $props();
 
   const known = $derived(roster.unmarkedNameOf(member));
   const name = $derived(member.id === roster.selfId ? text.tiles.self(known) : known);
@@ -17,6 +18,7 @@
   const details = $derived(
     [
       role,
+      note,
       ...(member.reconnecting === true ? [peopleText.reconnecting] : []),
       ...(isAway(member) ? [text.tiles.away] : []),
     ].filter((one) => one !== undefined),

@@ -46,3 +46,11 @@ it('counts names that only look different to a computer, or imitate a number', (
 it('counts somebody once who is in two lists', () => {
   expect(new DistinctNames().numbersFor([person('a', 'Ada'), person('a', 'Ada')]).size).toBe(0);
 });
+
+it('returns the same map while no number changes', () => {
+  const names = new DistinctNames();
+  const twins = [person('a', 'Ada'), person('b', 'Ada')];
+  const numbers = names.numbersFor(twins);
+  expect(names.numbersFor([...twins, person('c', 'Bob')])).toBe(numbers);
+  expect(names.numbersFor([person('a', 'ada'), person('b', 'Ada')])).not.toBe(numbers);
+});

@@ -19,8 +19,12 @@ export class DistinctNames {
   readonly #last = new Map<string, number>();
   /** Caches `normalised`, which is slow for a thousand names and would run on every roster change. */
   readonly #normalised = new Map<string, string>();
+  #numbers: ReadonlyMap<string, NumberedName> = new Map();
 
-  /** Returns a number for each person whose name could be confused with another name in the list, by id. */
+  /**
+   * Returns a number for each person whose name could be confused with another name in the list, by id. An unchanged
+   * result is the same map, so that the page doesn't compute all names again.
+   */
   numbersFor(people: Iterable<Named>): ReadonlyMap<string, NumberedName> {
     const groups = new Map<string, Named[]>();
     // Remove duplicates: a person can be listed twice, for example while being admitted.
@@ -32,11 +36,16 @@ export class DistinctNames {
       else group.push(person);
     }
     const shared = [...groups].filter(([, group]) => group.length > 1);
-    return new Map(
+    const numbers = new Map(
       shared.flatMap(([key, group]) =>
         group.map(({ id, name }) => [id, { name, number: this.#numberOf(id, key) }] as const),
       ),
     );
+    const before = this.#numbers;
+    const isKnown = ([id, { name, number }]: [string, NumberedName]): boolean =>
+      before.get(id)?.name === name && before.get(id)?.number === number;
+    if (numbers.size !== before.size || ![...numbers].every(isKnown)) this.#numbers = numbers;
+    return this.#numbers;
   }
 
   #numberOf(id: string, key: string): number {

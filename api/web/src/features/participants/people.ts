@@ -30,14 +30,18 @@ export function peopleOf(participants: Participants, nameOf: NameOf, search = ''
 export function findPeople(people: readonly Member[], nameOf: NameOf, search: string): Member[] {
   const rank = ({ role }: Member): number =>
     FIRST_ROLES.includes(role) ? FIRST_ROLES.indexOf(role) : FIRST_ROLES.length;
-  const found = people.filter(finder(nameOf, search));
-  return found.sort(
+  // Compute the keys first, since a thousand people take ten thousand comparisons.
+  const found = people
+    .filter(finder(nameOf, search))
+    .map((member) => ({ member, rank: rank(member), name: nameOf(member) }));
+  found.sort(
     (one, other) =>
-      rank(one) - rank(other) || byName.compare(nameOf(one), nameOf(other)) || (one.id < other.id ? -1 : 1),
+      one.rank - other.rank || byName.compare(one.name, other.name) || (one.member.id < other.member.id ? -1 : 1),
   );
+  return found.map(({ member }) => member);
 }
 
 function finder(nameOf: NameOf, search: string): (member: Member) => boolean {
   const words = wordsOf(search);
-  return (member) => hasWords(nameOf(member), words);
+  return (member) => search === '' || hasWords(nameOf(member), words);
 }

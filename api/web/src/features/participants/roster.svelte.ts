@@ -1,6 +1,15 @@
 // The participants of a call, and the names under which they are shown.
-import { participantsOf, type Meeting, type Participants, type WeakConnections } from '@plenary/client';
+import {
+  firstDeviceOf,
+  participantsOf,
+  raisedHands,
+  type Meeting,
+  type Member,
+  type Participants,
+  type WeakConnections,
+} from '@plenary/client';
 
+import { text } from '../../text';
 import { peopleText } from './en';
 import { markedName } from './guests';
 import { DistinctNames, type Named } from './names';
@@ -16,6 +25,11 @@ export class Roster {
   /** The participants in the same room. In a large meeting, only those that `demand` asks for. */
   participants = $state.raw(participantsOf([]));
   readonly self = $derived(this.participants.get(this.selfId ?? ''));
+  /** The participants with a raised hand, in the order they raised it. */
+  readonly hands = $derived(raisedHands(this.participants));
+  /** Their positions in that queue, starting at 1, by id. */
+  // eslint-disable-next-line svelte/prefer-svelte-reactivity -- It is never changed.
+  readonly handPlaces: ReadonlyMap<string, number> = $derived(new Map(this.hands.map(({ id }, at) => [id, at + 1])));
   /** The number of participants, including those who are left out. */
   count = $state(0);
   isPartial = $state(false);
@@ -72,7 +86,9 @@ export class Roster {
   }
 
   /** A person's name, with a number if another person has the same name. Show a `GuestMark` beside it. */
-  unmarkedNameOf({ id, name }: Named): string {
+  unmarkedNameOf(person: Named | Member): string {
+    const { id, name } = person;
+    if ('tracks' in person && firstDeviceOf(person) !== undefined) return text.tiles.secondDevice(name);
     const known = this.#numbers.get(id);
     // Add the number only to the current name: old messages carry the name that their sender had at the time.
     return known?.name === name ? peopleText.numbered(name, known.number) : name;

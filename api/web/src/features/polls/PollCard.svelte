@@ -7,9 +7,10 @@
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import type { MenuAction } from '../../ui/menu-item';
-  import { menuText } from '../moderation/en';
+  import { menuText, waitingText } from '../moderation/en';
   import { markedName } from '../participants/guests';
-  import { pollsText as words } from './en';
+  import { pollsText } from './en';
+  import { pollPanelText as words } from './en-live';
   import { actionsOf, type PollAction } from './poll-actions';
   import PollResults from './PollResults.svelte';
   import type { PollState } from './polls.svelte';
@@ -45,6 +46,9 @@
   const requests = new Requests();
   const { run } = requests;
   let votes = $state.raw<NamedVote[] | undefined>();
+  /** Named votes are rendered in batches, because thousands would block the page. */
+  const STEP = 100;
+  let shownVotes = $state(STEP);
   let card: HTMLElement | undefined = $state();
 
   const choose = (choices: readonly number[]): void => void polls.votes.set(poll.id, choices);
@@ -88,9 +92,9 @@
     },
     'edit-poll': { label: words.edit, icon: 'edit', run: onedit },
     'copy-poll': { label: words.copy, icon: 'copy', run: oncopy },
-    'cast-vote': { group: words.yours, label: words.vote, icon: 'check', run: showBallot },
-    'change-vote': { group: words.yours, label: words.change, icon: 'check', run: showBallot },
-    'withdraw-vote': { group: words.yours, label: words.withdraw, icon: 'undo', run: () => vote([]) },
+    'cast-vote': { group: pollsText.yours, label: words.vote, icon: 'check', run: showBallot },
+    'change-vote': { group: pollsText.yours, label: words.change, icon: 'check', run: showBallot },
+    'withdraw-vote': { group: pollsText.yours, label: words.withdraw, icon: 'undo', run: () => vote([]) },
     delete: {
       label: text.activities.delete,
       icon: 'delete',
@@ -110,7 +114,7 @@
         <strong>{words.status[poll.status]}</strong>
         {#if poll.earlier}<span>{words.earlier}</span>{/if}
         {#if isQuiz}<span>{words.quiz}</span>{/if}
-        {#if poll.anonymous}<span>{words.anonymous}</span>{:else if !isHost}<span>{words.named}</span>{/if}
+        {#if poll.anonymous}<span>{pollsText.anonymous}</span>{:else if !isHost}<span>{words.named}</span>{/if}
       </p>
     </div>
     <ActionMenu
@@ -137,7 +141,7 @@
   {#if poll.results !== undefined}<PollResults {poll} />{/if}
   {#if isHost && votes !== undefined}
     <ul aria-label={words.votersTitle} data-testid="votes">
-      {#each votes as { participant_id: id, name, unverified, choices } (id)}
+      {#each votes.slice(0, shownVotes) as { participant_id: id, name, unverified, choices } (id)}
         <li>
           {words.votedFor(
             markedName(name ?? '', unverified),
@@ -146,6 +150,11 @@
         </li>
       {/each}
     </ul>
+    {#if votes.length > shownVotes}
+      <button type="button" class="button plain small" data-testid="more-votes" onclick={() => (shownVotes += STEP)}>
+        {waitingText.more(votes.length - shownVotes)}
+      </button>
+    {/if}
   {/if}
   {#if primary !== undefined && !showsBallot}
     <!-- A new button replaces the old one, so that a repeated key press doesn't take the next step too. -->

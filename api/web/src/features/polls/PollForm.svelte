@@ -6,7 +6,7 @@
   import { text } from '../../text';
   import { isComposing } from '../../ui/composing';
   import Icon from '../../ui/Icon.svelte';
-  import { pollsText } from './en';
+  import { pollPanelText } from './en-live';
   import MoveButtons from './MoveButtons.svelte';
   import { MAX_OPTIONS, type WrittenOption, type PollDraftState } from './poll-draft.svelte';
 
@@ -19,7 +19,7 @@
 
   let { poll, onsave, oncancel }: Props = $props();
 
-  const words = pollsText.form;
+  const words = pollPanelText.form;
 
   const requests = new Requests();
   let announcement = $state('');
@@ -159,9 +159,9 @@
   </label>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <div class="actions flex-row">
-    <button class="button small" data-testid="save-poll">{pollsText.start}</button>
+    <button class="button small" data-testid="save-poll">{pollPanelText.start}</button>
     <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
-      {pollsText.saveDraft}
+      {pollPanelText.saveDraft}
     </button>
     <button type="button" class="button plain small" onclick={oncancel}>{text.activities.cancel}</button>
   </div>

@@ -3,7 +3,7 @@
   import type { PollInfo } from '@plenary/client';
 
   import { text } from '../../text';
-  import { pollsText } from './en';
+  import { pollPanelText } from './en-live';
   import MoveButtons from './MoveButtons.svelte';
   import { moved } from './presentation';
 
@@ -42,7 +42,7 @@
 
 <form class="bare-box tight-stack" onsubmit={submit} data-testid="vote">
   <fieldset class="bare-box tight-stack">
-    <legend class="quiet">{pollsText.how[poll.kind]}</legend>
+    <legend class="quiet">{pollPanelText.how[poll.kind]}</legend>
     {#if isRanking}
       <ol class="bare-list tight-stack">
         {#each chosen as option, place (option)}
@@ -73,7 +73,7 @@
     {/if}
   </fieldset>
   <div class="control-row">
-    <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{pollsText.vote}</button>
+    <button class="button small" data-testid="submit-vote" disabled={chosen.length === 0}>{pollPanelText.vote}</button>
     {#if oncancel}<button type="button" class="button plain small" onclick={oncancel}>
         {text.activities.cancel}
       </button>{/if}

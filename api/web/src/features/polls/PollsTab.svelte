@@ -11,6 +11,7 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { pollsText } from './en';
+  import { pollPanelText } from './en-live';
   import { PollDraftState } from './poll-draft.svelte';
   import PollCard from './PollCard.svelte';
   import PollForm from './PollForm.svelte';
@@ -91,7 +92,7 @@
       bind:this={newButton}
       onclick={() => void write(new PollDraftState())}
     >
-      <Icon name="plus" size={18} />{pollsText.create}
+      <Icon name="plus" size={18} />{pollPanelText.create}
     </button>
   {/if}
   {#each ordered as poll (poll.id)}
@@ -104,7 +105,7 @@
       oncopy={() => void write(new PollDraftState(poll))}
     />
   {:else}
-    <p class="empty quiet">{isHost ? pollsText.noneForHosts : pollsText.none}</p>
+    <p class="empty quiet">{isHost ? pollPanelText.noneForHosts : pollPanelText.none}</p>
   {/each}
   {#if polls.hasMore}
     <button

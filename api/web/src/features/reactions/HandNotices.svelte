@@ -1,17 +1,17 @@
 <script lang="ts">
   // Announces raised hands. Hosts get a notice that opens the list; others only get a screen reader announcement.
-  import { canModerate, raisedHands, type Member } from '@plenary/client';
+  import { canModerate, type Member } from '@plenary/client';
   import { untrack } from 'svelte';
 
   import type { Notices } from '../../ui/notices.svelte';
-  import { addedMembers } from '../participants/announcements';
+  import { addedMembers, MAX_NAMES } from '../participants/announcements';
   import type { Roster } from '../participants/roster.svelte';
   import { handsText } from './en';
 
   let { roster, notices, showsPeople }: { roster: Roster; notices: Notices; showsPeople: boolean } = $props();
 
   let announcement = $state('');
-  const hands = $derived(raisedHands(roster.participants));
+  const { hands } = $derived(roster);
 
   let before: Member[] = [];
   $effect(() => {
@@ -25,9 +25,13 @@
       if (isShorter) announcement = '';
       return;
     }
-    const words = handsText.raised(others.map((member) => roster.nameOf(member)));
+    const count = handsText.count(hands.length);
+    const [words, details] =
+      others.length > MAX_NAMES
+        ? [count, '']
+        : [handsText.raised(others.map((member) => roster.nameOf(member))), count];
     if (canModerate(roster.self) && !showsPeople)
-      untrack(() => notices.show({ key: 'hands', title: words, text: handsText.count(hands.length), panel: 'people' }));
+      untrack(() => notices.show({ key: 'hands', title: words, text: details, panel: 'people' }));
     else announcement = words;
   });
 </script>

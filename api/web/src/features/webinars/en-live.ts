@@ -1,0 +1,25 @@
+// English texts for webinars. They are loaded on demand.
+import { number } from '../../text/english';
+
+export const webinarText = {
+  privacy: 'Other attendees see your name only if you write or go on stage.',
+  empty: 'No one is on stage yet.',
+  invited:
+    'The host invites you on stage. Everyone will see your name, and you can turn on your microphone and camera.',
+  accept: 'Go on stage',
+  decline: 'Not now',
+  onStage: "You're on stage.",
+  turnOn: 'Turn on microphone',
+  leave: 'Leave the stage',
+  back: "You're back in the audience.",
+  /** The hosts' actions on an attendee. */
+  invite: 'Invite on stage',
+  inviteOf: (name: string) => `Invite ${name} on stage`,
+  withdraw: 'Withdraw invitation',
+  sendBack: 'Move to audience',
+  isInvited: 'Invited on stage',
+  declined: (name: string) => `${name} declined to go on stage.`,
+  /** The sections of the list of people. */
+  stage: 'On stage',
+  attendees: (count: number) => `Attendees (${number(count)})`,
+};
