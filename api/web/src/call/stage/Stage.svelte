@@ -5,9 +5,6 @@
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
   import { aboveCover, type Cover, coveredHeight } from './cover';
-  import Divider from './Divider.svelte';
-  import Maximized from './Maximized.svelte';
-  import MirrorCover from './MirrorCover.svelte';
   import MoreTile from './MoreTile.svelte';
   import { stageParts } from './parts';
   import SlotVideo from './SlotVideo.svelte';
@@ -175,8 +172,8 @@
       >
         {#snippet marks()}<QualityIndicator {roster} participant={tile.participant} />{/snippet}
         {#snippet layer()}
-          {#if isMirror(tile)}
-            <MirrorCover onshow={() => (revealed = devices.screen.video)} />
+          {#if parts && isMirror(tile)}
+            <parts.MirrorCover onshow={() => (revealed = devices.screen.video)} />
           {:else if parts && tile.source === 'screen'}
             <parts.ScreenLayer {call} {tile} {rect} ratio={layout.ratioOf(tile)} />
           {/if}
@@ -187,10 +184,10 @@
   {/each}
   {#if parts && call.tiles.length === 0 && webinar.hasStage}<parts.EmptyStage />{/if}
   {#each arrangement.dividers as divider (divider.name)}
-    <Divider {divider} onshare={(share) => call.view.setShare(divider.name, share)} />
+    {#if parts}<parts.Divider {divider} onshare={(share) => call.view.setShare(divider.name, share)} />{/if}
   {/each}
 </div>
-{#if arrangement.isMaximized}<Maximized onexit={() => (call.view.maximized = undefined)} />{/if}
+{#if parts && arrangement.isMaximized}<parts.Maximized onexit={() => (call.view.maximized = undefined)} />{/if}
 
 <style>
   .stage {

@@ -3,6 +3,7 @@ import { leftOutText, otherDeviceText } from '../../features/participants/en-liv
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
+export { default as HelpRequest } from '../../features/breakouts/HelpRequest.svelte';
 export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
 export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
@@ -12,6 +13,9 @@ export { default as SoundBanner } from '../devices/SoundBanner.svelte';
 export { default as FloatingWindow } from '../floating/FloatingWindow.svelte';
 export { default as LeftOutWarning } from '../LeftOutWarning.svelte';
 export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
+export { default as Divider } from './Divider.svelte';
+export { default as Maximized } from './Maximized.svelte';
+export { default as MirrorCover } from './MirrorCover.svelte';
 export { default as ScreenLayer } from './ScreenLayer.svelte';
 export { default as SlideLayer } from './SlideLayer.svelte';
 
