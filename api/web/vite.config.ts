@@ -9,6 +9,7 @@ import { excalidraw } from './excalidraw.plugin.ts';
 import { litert } from './litert.plugin.ts';
 import { languages, translations } from './languages.plugin.ts';
 import { noHydration } from './no-hydration.plugin.ts';
+import { pdfjs } from './pdfjs.plugin.ts';
 import { precompress } from './precompress.plugin.ts';
 import { html as messages } from './src/text/en.ts';
 
@@ -23,9 +24,17 @@ export const htmlMessages: Plugin = {
 };
 
 /** Small modules that the call shares with other pages. As files of their own, they would hardly compress. */
+const SMALL_PARTS = [
+  'CaptionLines|EncryptionNote|GuestMark|IconButton|Section',
+  '(?:captions|moderation|quality|whiteboards)/en',
+  'copier|dropped-files|folding|keep-focus|save-file|table-options|tones|words',
+  'moderation/limit|participants/(?:guests|names)|rest/activity',
+  'client/src/(?:connection/(?:network-change|wait)|events|features/policies/rights|media/worker-script)',
+  'svelte/src/reactivity/[\\w-]+',
+];
 const smallParts: Rolldown.CodeSplittingGroup = {
   name: 'small-parts',
-  test: /\/(?:CaptionLines|EncryptionNote|GuestMark|IconButton|Section|(?:captions|quality|whiteboards)\/en|copier|folding|keep-focus|participants\/(?:guests|names)|save-file|table-options|tones|words)\.(?:svelte|ts)/u,
+  test: new RegExp(`/(?:${SMALL_PARTS.join('|')})\\.(?:svelte|ts|js)`, 'u'),
   includeDependenciesRecursively: false,
 };
 
@@ -60,6 +69,7 @@ export default defineConfig({
     languages,
     excalidraw(),
     litert(),
+    pdfjs,
     precompress,
   ],
   resolve: { alias: { '@plenary/client': fileURLToPath(new URL('../client/src/index.ts', import.meta.url)) } },

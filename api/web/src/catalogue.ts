@@ -44,6 +44,13 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./features/webhooks/en-portal') &
   typeof import('./pages/recap/en-portal');
 
+type OnDemand = typeof import('./features/breakouts/en-live') &
+  typeof import('./features/participants/en-live') &
+  typeof import('./features/polls/en-live') &
+  typeof import('./features/slides/en-live') &
+  typeof import('./features/streams/en-live') &
+  typeof import('./features/webinars/en-live');
+
 /** The export `pollsText` is the group `polls` of a translation. */
 type Groups<Exports> = { [Name in keyof Exports as Name extends `${infer Group}Text` ? Group : never]: Exports[Name] };
 /** Texts whose keys are names that the server sends. */
@@ -53,7 +60,7 @@ declare module './text/types' {
   interface English {
     call: typeof en & Groups<InCall> & { errors: Labels };
     portal: typeof enPortal & Groups<InPortal> & { audit: { groups: Labels; actions: Labels } };
-    live: Groups<typeof import('./features/streams/en-live')>;
+    live: Groups<OnDemand>;
   }
 }
 

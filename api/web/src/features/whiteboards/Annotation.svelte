@@ -90,5 +90,13 @@
     border-radius: var(--radius-s);
     font-size: 0.86rem;
     font-weight: 600;
+    opacity: var(--controls, 1);
+  }
+
+  /* The first tap on a screen only reveals its controls. */
+  @media (hover: none) {
+    button {
+      pointer-events: var(--controls-events, auto);
+    }
   }
 </style>

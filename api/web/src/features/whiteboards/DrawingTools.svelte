@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The toolbar for drawing on a shared screen. It is outside the video, so that it covers nothing.
+  // The toolbar for drawing on a shared screen or a slide. It is outside the picture, so that it covers nothing.
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
@@ -14,15 +14,12 @@
 
   const words = whiteboardsText.annotations;
   const sharer = $derived(roster.participants.get(whiteboards.drawingOn?.participant ?? ''));
-  const drawing = $derived(
-    sharer && permissions.denial('draw') === undefined && whiteboards.drawsOn(sharer.id)
-      ? whiteboards.annotationOf(sharer.id)
-      : undefined,
-  );
+  const deck = $derived(whiteboards.shown?.id === whiteboards.drawingOnSlides ? whiteboards.shown : undefined);
+  const drawing = $derived(sharer && whiteboards.drawsOn(sharer.id) ? whiteboards.annotationOf(sharer.id) : deck);
 </script>
 
-{#if sharer && drawing}
-  {@const label = words.label(text.tiles.screen(roster.nameOf(sharer)))}
+{#if drawing && permissions.denial('draw') === undefined}
+  {@const label = words.label(sharer ? text.tiles.screen(roster.nameOf(sharer)) : drawing.name)}
   <div class="banner" role="toolbar" aria-label={label} data-testid="drawing-tools">
     <span>{label}</span>
     <EncryptionNote about="whiteboards" isShort />
@@ -65,7 +62,7 @@
       >
         <Icon name="undo" size={20} />
       </button>
-      <button type="button" class="done" data-testid="stop-drawing" onclick={() => (whiteboards.drawingOn = undefined)}>
+      <button type="button" class="done" data-testid="stop-drawing" onclick={() => whiteboards.drawOnSlides(undefined)}>
         {words.done}
       </button>
     </div>
@@ -97,7 +94,7 @@
   .colour span {
     width: 18px;
     height: 18px;
-    border: 1px solid var(--line);
+    border: 1px solid var(--quiet);
     border-radius: 50%;
   }
 

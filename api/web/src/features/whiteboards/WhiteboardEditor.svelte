@@ -23,8 +23,10 @@
     canDraw: boolean;
     /** The tile's rectangle. */
     rect: Rect;
-    /** When annotating a shared screen: the width of its video. */
+    /** When annotating: the width of a shared screen, or the long side of a slide. */
     over?: number;
+    /** When annotating a slide: its top edge, in drawing coordinates. */
+    top?: number;
     /** The id of the participant whose view the others follow. */
     presenter?: string | undefined;
     /** Becomes false when the user draws, scrolls or zooms. */
@@ -41,6 +43,7 @@
     canDraw,
     rect,
     over,
+    top = 0,
     presenter,
     follows = $bindable(true),
   }: Props = $props();
@@ -72,6 +75,7 @@
     isDark: over === undefined && isDarkTheme(),
     rect,
     over,
+    top,
     pen: whiteboards.pen,
     presenter,
     isPresenting: presenter === roster.selfId,

@@ -30,6 +30,7 @@
   } = $props();
 
   const requests = new Requests();
+  const boards = $derived(whiteboards.list.filter(({ slides }) => slides === undefined));
   const mayDraw = $derived(permissions.denial('draw') === undefined);
 
   function open(id: string): void {
@@ -44,9 +45,9 @@
 
 <Dialog title={words.title} name="whiteboards" {onclose}>
   <div class="loose-stack" {@attach keepFocus}>
-    {#if whiteboards.list.length === 0}<p>{mayDraw ? words.none : words.viewersOnly}</p>{/if}
+    {#if boards.length === 0}<p>{mayDraw ? words.none : words.viewersOnly}</p>{/if}
     <ul class="bare-list">
-      {#each whiteboards.list as whiteboard, index (whiteboard.id)}
+      {#each boards as whiteboard, index (whiteboard.id)}
         <!-- Show the room too, because the first whiteboard of every breakout room is named "Whiteboard". -->
         {@const room = breakouts.nameOf(whiteboard.room)}
         <li class="flex-row">
@@ -84,7 +85,7 @@
       <button
         type="button"
         class="button"
-        autofocus={whiteboards.list.length === 0}
+        autofocus={boards.length === 0}
         data-testid="new-whiteboard"
         onclick={() => void create()}
       >

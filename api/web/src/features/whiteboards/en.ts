@@ -4,6 +4,8 @@ import { translated } from '../../text/translation';
 
 export const whiteboardsText = translated('whiteboards', {
   title: 'Whiteboards',
+  /** The other texts of slides are loaded on demand. */
+  slides: 'Slides',
   none: 'Draw, write and collect ideas with everyone in the meeting.',
   viewersOnly: 'There are no whiteboards.',
   create: 'New whiteboard',

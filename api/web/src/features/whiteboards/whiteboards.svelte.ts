@@ -31,6 +31,10 @@ export class WhiteboardState {
   shown = $state.raw<WhiteboardInfo | undefined>();
   /** The participant whose screen the user is annotating, and the annotation's whiteboard once it exists. */
   drawingOn = $state.raw<{ participant: string; id: string | undefined } | undefined>();
+  /** The id of the deck that the user is drawing on. */
+  drawingOnSlides = $state<string | undefined>();
+  /** A file that was dropped on the call, until the user chooses whether to present it. */
+  droppedSlides = $state.raw<File | undefined>();
   /** The annotation tool and colour. */
   pen = $state.raw<Pen>({ tool: 'freedraw', colour: COLOURS.red });
   /** Set if the user has closed the shared whiteboard (`id` is undefined) or opened a different one. */
@@ -109,11 +113,18 @@ export class WhiteboardState {
     return on?.participant === participant && (on.id === undefined || on.id === this.annotationOf(participant)?.id);
   }
 
+  /** Begins to draw on a deck. Without one, this ends drawing, also on a screen. */
+  drawOnSlides(deck: string | undefined): void {
+    this.drawingOn = undefined;
+    this.drawingOnSlides = deck;
+  }
+
   /** Begins to draw on the shared screen of a participant. */
   async annotate(participant: string): Promise<void> {
     const id = this.client.annotationOf(participant)?.id;
     // Set this before the request, because the new whiteboard can appear before the response arrives.
     this.drawingOn = { participant, id };
+    this.drawingOnSlides = undefined;
     try {
       if (id === undefined) await this.client.annotate(participant);
     } catch (error) {

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The tabs of one occurrence. A part that is empty, or that the reader may not see, has no tab.
-  import { type HeldOccurrence, Recap } from '@plenary/client';
+  import { type HeldOccurrence, Recap, Slides } from '@plenary/client';
 
   import Attendance from '../../features/attendance/Attendance.svelte';
   import { attendanceText } from '../../features/attendance/en-portal';
@@ -95,7 +95,7 @@
     {:else if tab === 'questions'}
       <Questions {recap} {occurrence} {isHost} {save} />
     {:else if tab === 'whiteboards'}
-      <Whiteboards {recap} {occurrence} {isLatest} {save} />
+      <Whiteboards {recap} slides={Slides.of(entry.api, meeting)} {occurrence} {isLatest} {save} />
     {:else if tab === 'transcript'}
       <Transcript {recap} {occurrence} {save} />
     {:else}

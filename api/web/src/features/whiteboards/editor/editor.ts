@@ -39,8 +39,10 @@ export interface EditorSettings {
   isDark: boolean;
   /** The editor's position, needed because Excalidraw detects resizing but not moving. */
   rect: Rect;
-  /** When annotating: the width of the video below, in pixels. The view is then fixed. */
+  /** When annotating: the width of the video or the long side of the slide below, in pixels. The view is then fixed. */
   over?: number | undefined;
+  /** The top edge of a fixed view, in drawing coordinates. */
+  top: number;
   /** The tool for annotations. On a whiteboard, Excalidraw shows its own tools. */
   pen: Pen;
   /** The id of the participant whose view the others follow, and whether that is the user. */
@@ -124,7 +126,9 @@ export class Editor implements WhiteboardView {
     this.settings = settings;
     this.#render();
     if (settings.rect !== before.rect) this.#api?.refresh();
-    if (settings.over !== before.over) this.#fit();
+    if (settings.over !== before.over || settings.top !== before.top) this.#fit();
+    // Undo must not change a slide that is no longer visible.
+    if (settings.top !== before.top) this.#api?.history.clear();
     this.#viewport?.setPresenter(settings.presenter, settings.isPresenting);
     if (settings.follows && !before.follows) this.#viewport?.resume();
     if (settings.pen !== before.pen || settings.canDraw !== before.canDraw) this.#takePen();
@@ -194,8 +198,8 @@ export class Editor implements WhiteboardView {
     },
     generateIdForFile: (image) => this.#images?.upload(image) ?? '',
     onScrollChange: (x, y, zoom) => {
-      const { over } = this.settings;
-      if (over !== undefined && (x !== 0 || y !== 0 || zoom.value !== over / PICTURE_WIDTH)) this.#fit();
+      const { over, top } = this.settings;
+      if (over !== undefined && (x !== 0 || y !== -top || zoom.value !== over / PICTURE_WIDTH)) this.#fit();
     },
   };
 
@@ -209,6 +213,8 @@ export class Editor implements WhiteboardView {
     this.#images = new SceneImages(this.#api, this.context);
     this.#scene = new Scene(this.#api, this.whiteboard, this.#images, this.#viewport);
     this.#cursors = new Cursors(this.#api, this.whiteboard, this.context.nameOf);
+    // The slide may have changed while Excalidraw was starting.
+    this.#fit();
     this.#takePen();
   }
 
@@ -227,7 +233,7 @@ export class Editor implements WhiteboardView {
   /** The scroll position and zoom that match the video below. */
   get #view(): Pick<AppState, 'scrollX' | 'scrollY' | 'zoom'> {
     const value = (this.settings.over ?? PICTURE_WIDTH) / PICTURE_WIDTH;
-    return { scrollX: 0, scrollY: 0, zoom: { value: value as NormalizedZoomValue } };
+    return { scrollX: 0, scrollY: -this.settings.top, zoom: { value: value as NormalizedZoomValue } };
   }
 
   #fit(): void {

@@ -1,0 +1,278 @@
+<script lang="ts">
+  // A deck on the stage. All controls are in the header, so that nothing covers the page. While the deck is not shown
+  // to everyone, the user turns its pages only for themselves.
+  import { canModerate, SLIDE_LIMITS, Slides, type SlideInfo, type WhiteboardInfo } from '@plenary/client';
+  import { onMount, untrack } from 'svelte';
+
+  import { callErrorMessage, ignoreFailedRequest } from '../../rest/errors';
+  import { text } from '../../text';
+  import ActionMenu from '../../ui/ActionMenu.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
+  import { returnFocus } from '../../ui/keep-focus';
+  import type { Notices } from '../../ui/notices.svelte';
+  import type { Rect } from '../../ui/rect';
+  import EncryptionNote from '../encryption/EncryptionNote.svelte';
+  import type { Permissions } from '../moderation/permissions.svelte';
+  import type { Roster } from '../participants/roster.svelte';
+  import { mayPresent } from '../whiteboards/decks';
+  import { whiteboardsText } from '../whiteboards/en';
+  import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
+  import { deckActions } from './deck-actions';
+  import { isClickerKey, targetOf } from './keys';
+  import { SlideImages } from './slide-images';
+  import SlideDrawing from './SlideDrawing.svelte';
+  import SlideImage from './SlideImage.svelte';
+  import SlidePager from './SlidePager.svelte';
+  import SlideText from './SlideText.svelte';
+  import { slideTexts } from './texts.svelte';
+  import { Turns } from './turns.svelte';
+
+  interface Props {
+    whiteboards: WhiteboardState;
+    roster: Roster;
+    permissions: Permissions;
+    notices: Notices;
+    /** The deck. Its id must not change. */
+    whiteboard: WhiteboardInfo;
+    rect: Rect;
+    /** The rectangle of the page, relative to the room below the header. */
+    picture: Rect;
+    isMaximized: boolean;
+    /** Listens for zoom gestures until the returned function is called. */
+    gestures: (surface: HTMLElement) => () => void;
+    /** Reports the room below the header, and the aspect ratio of the page. */
+    onframe: (frame: { width: number; height: number; ratio: number }) => void;
+    onmaximize: () => void;
+  }
+
+  let { whiteboards, roster, permissions, notices, whiteboard, rect, picture, isMaximized, ...on }: Props = $props();
+
+  /** How many pages a presenter's browser loads in advance. */
+  const PREFETCHED = 2;
+  /** Below this width, the controls need the whole header. */
+  const NARROW_PX = 520;
+
+  const id = untrack(() => whiteboard.id);
+  const slides = untrack(() => new Slides(whiteboards.meeting));
+  const images = new SlideImages(slides, id);
+  const turns = new Turns(
+    () => whiteboard.slides?.current?.page,
+    (page) => slides.turn(id, page),
+  );
+
+  const words = $derived(slideTexts.slides);
+  const pages = $derived(whiteboard.slides?.pages ?? 0);
+  const ready = $derived(whiteboard.slides?.ready ?? 0);
+  const isShown = $derived(whiteboards.shown?.id === id);
+  const isPresenter = $derived(mayPresent(whiteboard, permissions, roster.selfId));
+  const closesForAll = $derived(isShown && (isPresenter || canModerate(roster.self)));
+  const mayDraw = $derived(isShown && permissions.denial('draw') === undefined);
+  const isDrawing = $derived(mayDraw && whiteboards.drawingOnSlides === id);
+
+  /** While the deck is not shown: the pages that the user may read, and the one that they have chosen. */
+  let readable = $state.raw<readonly SlideInfo[]>([]);
+  let chosen = $state(0);
+  const slide = $derived(
+    isShown ? whiteboard.slides?.current : (readable.find((one) => one.page === chosen) ?? readable[0]),
+  );
+  const page = $derived(isShown ? turns.page : slide?.page);
+  const available = $derived(
+    isShown
+      ? Array.from({ length: isPresenter ? ready : 0 }, (_, index) => index + 1)
+      : readable.map((one) => one.page),
+  );
+
+  /** The page whose image is visible. */
+  let visible = $state.raw<{ page: number; ratio: number } | undefined>();
+  let [width, height] = $state([0, 0]);
+
+  const report = (title: string) => (cause: unknown) =>
+    notices.show({ key: 'action', title, text: callErrorMessage(cause) });
+
+  function turn(to: number): void {
+    if (isShown) turns.turn(to).catch(report(words.notTurned));
+    else chosen = to;
+  }
+
+  function close(): void {
+    if (closesForAll) whiteboards.client.show(id, false).catch(report(words.stop));
+    else whiteboards.choose(undefined);
+  }
+
+  function onkeydown(event: KeyboardEvent): void {
+    const place = available.indexOf(page ?? 0) + 1;
+    const to = place === 0 ? undefined : available[(targetOf(event, place, available.length) ?? 0) - 1];
+    if (to === undefined) return;
+    event.preventDefault();
+    event.stopPropagation();
+    turn(to);
+  }
+
+  function onkeydowncapture(event: KeyboardEvent): void {
+    if (isClickerKey(event)) onkeydown(event);
+    // A clicker's button for starting a slide show sends F5, which would reload the page.
+    const isPresenting = isShown && whiteboard.slides?.presenter === roster.selfId;
+    if (isPresenting && event.key === 'F5' && !event.ctrlKey) event.preventDefault();
+  }
+
+  $effect(() => turns.follow());
+  $effect(() => on.onframe({ width, height, ratio: visible?.ratio ?? (slide ? slide.width / slide.height : 1) }));
+  $effect(() => {
+    if (isShown || ready === 0) return;
+    slides.pages(id).then(
+      (all) => (readable = all),
+      untrack(() => report(whiteboardsText.slides)),
+    );
+  });
+  $effect(() => {
+    const after = visible?.page;
+    if (after === undefined) return;
+    for (const next of available.filter((one) => one > after).slice(0, PREFETCHED))
+      images.load(next, 'small').catch(ignoreFailedRequest);
+  });
+  onMount(() => () => {
+    if (whiteboards.drawingOnSlides === id) whiteboards.drawingOnSlides = undefined;
+  });
+</script>
+
+<svelte:window {onkeydown} {onkeydowncapture} />
+
+<section
+  class="outlined flex-column themed"
+  aria-label={whiteboard.name}
+  data-testid="slides-tile"
+  data-whiteboard={id}
+  style:inset-inline-start="{rect.left}px"
+  style:top="{rect.top}px"
+  style:width="{rect.width}px"
+  style:height="{rect.height}px"
+  {@attach returnFocus}
+>
+  <header class="flex-row">
+    <h2 class="truncate" class:visually-hidden={rect.width < NARROW_PX && available.length > 0}>{whiteboard.name}</h2>
+    {#if !isShown}<span class="truncate panel-hint">{whiteboardsText.onlyYou}</span>{/if}
+    <EncryptionNote about="whiteboards" isShort />
+    {#if page !== undefined}<SlidePager {page} {pages} {available} onturn={turn} />{/if}
+    {#if !isShown && isPresenter && page !== undefined}
+      <IconButton
+        icon="play"
+        label={words.present}
+        testid="present-page"
+        onclick={() => slides.show(id, page).catch(report(words.present))}
+      />
+    {:else if mayDraw}
+      <IconButton
+        icon="edit"
+        label={words.draw}
+        testid="draw-on-slide"
+        aria-pressed={isDrawing}
+        onclick={() => whiteboards.drawOnSlides(isDrawing ? undefined : id)}
+      />
+    {/if}
+    <IconButton
+      icon={isMaximized ? 'exit-full-screen' : 'full-screen'}
+      label={isMaximized ? text.view.exitFullScreen : text.view.fullScreen}
+      testid="maximize"
+      onclick={on.onmaximize}
+    />
+    <ActionMenu
+      {notices}
+      label={whiteboardsText.options(whiteboard.name)}
+      actions={deckActions({ whiteboards, roster, permissions }, whiteboard, slide?.page)}
+      testids={{ button: 'slides-menu', menu: 'slides-actions' }}
+    />
+    <IconButton
+      icon="close"
+      label={closesForAll ? words.stop : words.close}
+      testid={closesForAll ? 'stop-presenting' : 'close-slides-tile'}
+      onclick={close}
+    />
+  </header>
+  <!-- A click focuses the page, so that the arrow keys work. -->
+  <div
+    class="surface"
+    tabindex="-1"
+    data-slide-surface
+    bind:clientWidth={width}
+    bind:clientHeight={height}
+    {@attach on.gestures}
+  >
+    <div
+      class="page"
+      style:left="{picture.left}px"
+      style:top="{picture.top}px"
+      style:width="{picture.width}px"
+      style:height="{picture.height}px"
+    >
+      {#if page !== undefined}
+        <SlideImage
+          {images}
+          {page}
+          {pages}
+          needsLarge={Math.max(picture.width, picture.height) * devicePixelRatio > SLIDE_LIMITS.side}
+          onshown={(shown) => (visible = shown)}
+        />
+      {/if}
+      {#if isShown && visible}
+        <SlideDrawing
+          {whiteboards}
+          {roster}
+          {permissions}
+          {notices}
+          deck={id}
+          page={visible.page}
+          label={whiteboardsText.annotations.label(whiteboard.name)}
+          canDraw={isDrawing}
+          rect={{ ...picture, left: rect.left + picture.left, top: rect.top + picture.top }}
+        />
+      {/if}
+    </div>
+  </div>
+  {#if slide}<SlideText {slide} {pages} />{/if}
+</section>
+
+<style>
+  section {
+    position: absolute;
+    z-index: 2;
+    overflow: hidden;
+  }
+
+  header {
+    flex: none;
+    flex-wrap: wrap;
+    justify-content: end;
+    border-bottom: 1px solid var(--line);
+  }
+
+  header :global([aria-pressed='true']) {
+    background: var(--line);
+  }
+
+  h2 {
+    flex: 1 1 0;
+    padding-inline: 0.8rem;
+    font-size: 0.92rem;
+  }
+
+  span {
+    padding-inline: 0.5rem;
+  }
+
+  .surface {
+    position: relative;
+    flex: 1;
+    min-height: 0;
+    /* Unlike `hidden`, `clip` keeps the browser from scrolling to a focused element. */
+    overflow: hidden;
+    overflow: clip;
+    background: var(--sunken);
+    outline: none;
+    touch-action: none;
+    user-select: none;
+  }
+
+  .page {
+    position: absolute;
+  }
+</style>

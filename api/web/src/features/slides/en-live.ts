@@ -1,0 +1,42 @@
+// English texts for slides. They are loaded on demand: components read them from `texts.svelte.ts`.
+import { number } from '../../text/english';
+
+export const slidesText = {
+  choose: 'Choose a PDF',
+  limits: (pages: number, megabytes: number) =>
+    `PDF, up to ${number(pages)} pages and ${number(megabytes)} MB. Animations, videos and links don't work.`,
+  privacy: 'Attendees see a slide only after it has been shown.',
+  none: 'There are no slides.',
+  count: (pages: number) => (pages === 1 ? '1 slide' : `${number(pages)} slides`),
+  open: 'Open',
+  present: 'Present',
+  toChat: 'Send in chat',
+  stop: 'Stop presenting',
+  close: 'Close slides',
+  previous: 'Previous slide',
+  next: 'Next slide',
+  goTo: 'Slide number',
+  position: (page: number, pages: number) => `Slide ${number(page)} of ${number(pages)}`,
+  opening: 'Opening the PDF…',
+  progress: (page: number, pages: number) => `Preparing slide ${number(page)} of ${number(pages)}…`,
+  incomplete: (ready: number, pages: number) =>
+    `Slides added: ${number(ready)} of ${number(pages)}. Choose the file again to add the rest.`,
+  draw: 'Draw on the slide',
+  save: 'Download this slide (PNG)',
+  text: 'Text of the slide',
+  noText: 'This slide has no text.',
+  notLoaded: "Can't load this slide. Trying again…",
+  notTurned: "The slide wasn't changed",
+  notAdded: "The slides weren't all added",
+
+  refusals: {
+    notPdf: 'Only PDF files can be presented. Export your slides as PDF, and try again.',
+    protected: 'This PDF needs a password. Save a copy without one, and try again.',
+    damaged: "This PDF can't be read. Export it again.",
+    tooLarge: (megabytes: number) => `This PDF is larger than ${number(megabytes)} MB. Compress it, or split it.`,
+    tooMany: (pages: number, limit: number) =>
+      `This PDF has ${number(pages)} pages, and the limit is ${number(limit)}. Split it.`,
+    noRenderer:
+      "This browser can't prepare slides. Check your internet connection, update the browser, or share your screen.",
+  },
+};
