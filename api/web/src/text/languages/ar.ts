@@ -410,6 +410,7 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Shift + ')
+        .replace('Page', 'Page ')
         .replace('Space', 'مفتاح المسافة'),
     singleKeys: 'اختصارات المفتاح الواحد',
   },

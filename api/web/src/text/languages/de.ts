@@ -392,6 +392,8 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Strg + ')
         .replace('Shift+', 'Umschalt + ')
+        .replace('PageDown', 'Bild ab')
+        .replace('PageUp', 'Bild auf')
         .replace('Space', 'Leertaste'),
     singleKeys: 'Tastenkürzel mit einer Taste',
   },

@@ -372,6 +372,8 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Mayús + ')
+        .replace('PageDown', 'Av Pág')
+        .replace('PageUp', 'Re Pág')
         .replace('Space', 'Barra espaciadora'),
     singleKeys: 'Atajos de una sola tecla',
   },

@@ -414,6 +414,8 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Maj + ')
+        .replace('PageDown', 'Page suiv.')
+        .replace('PageUp', 'Page préc.')
         .replace('Space', 'Espace'),
     singleKeys: 'Raccourcis à une touche',
   },

@@ -354,6 +354,7 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Shift + ')
+        .replace('Page', 'Page ')
         .replace('Space', 'スペース'),
     singleKeys: '1キーのショートカット',
   },

@@ -371,6 +371,7 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Shift + ')
+        .replace('Page', 'Page ')
         .replace('Space', 'Barra de espaço'),
     singleKeys: 'Atalhos de uma tecla',
   },

@@ -349,6 +349,7 @@ export const call: CallTexts = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Shift + ')
+        .replace('Page', 'Page ')
         .replace('Space', '空格键'),
     singleKeys: '单键快捷键',
   },
