@@ -159,6 +159,7 @@ export const enCall = {
       name
         .replace('Ctrl+', isMac ? '⌘' : 'Ctrl + ')
         .replace('Shift+', 'Shift + ')
+        .replace('Page', 'Page ')
         .replace('Space', 'Space bar'),
   },
 

@@ -17,8 +17,8 @@
   const slides = $derived({
     title: whiteboardsText.slides,
     shortcuts: [
-      { keys: ['Page Down'], label: slideTexts.slides.next },
-      { keys: ['Page Up'], label: slideTexts.slides.previous },
+      { keys: ['PageDown'], label: slideTexts.slides.next },
+      { keys: ['PageUp'], label: slideTexts.slides.previous },
     ],
   });
   const working = $derived(
