@@ -200,7 +200,8 @@ pub fn ignore_notifications() -> Listener {
 }
 
 /// The address in a URL such as `http://127.0.0.1:4500`.
-pub(crate) fn address(url: &str) -> Option<SocketAddr> {
+#[must_use]
+pub fn address(url: &str) -> Option<SocketAddr> {
     url.strip_prefix("http://")?.trim_end_matches('/').parse().ok()
 }
 

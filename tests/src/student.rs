@@ -1,6 +1,9 @@
 //! Signalling clients that are light enough to run by the thousand. Each has the timeouts of the client library, follows
 //! redirects and moves, keeps a standby connection, and publishes a muted microphone. They skip the roster unread.
 
+mod script;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::pending;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
@@ -11,9 +14,12 @@ use parking_lot::Mutex;
 use plenary_protocol::Resumption;
 use serde::Deserialize;
 use serde_json::{Value, json};
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
+pub use self::script::Observed;
+use self::script::{Order, Script, Slide};
 use crate::bot::address;
 use crate::{Cluster, Meeting, Signalling, until_within};
 
@@ -28,11 +34,35 @@ const SILENCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_s
 
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
+const PING: &str = r#"{"v":1,"id":4,"type":"ping"}"#;
+const PING_ID: u64 = 4;
+
+const NAME_PREFIX: &str = "Student ";
+
+/// The display name of the student with this number.
+#[must_use]
+pub fn student_name(number: usize) -> String {
+    format!("{NAME_PREFIX}{number}")
+}
+
+/// How someone takes part in a meeting.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+pub enum Part {
+    /// Publishes a muted microphone.
+    Student,
+    /// Publishes nothing, as in a webinar.
+    Attendee,
+    /// Joins with `audience`, and has no participant record.
+    Viewer,
+}
+
 /// What has happened to a group of students.
 #[derive(Debug, Clone, Default)]
 pub struct Tally {
     /// The node of each student who has a session.
     pub nodes: Vec<Option<u64>>,
+    /// The numbers of those in the waiting room.
+    pub waiting: BTreeSet<usize>,
     /// How long the first joins took.
     pub waits: Vec<Duration>,
     /// How often students were told that they are queued, and that they should try later.
@@ -58,12 +88,20 @@ pub struct Students {
     entries: Vec<SocketAddr>,
     clients: Vec<(IpAddr, reqwest::Client)>,
     tally: Arc<Mutex<Tally>>,
+    /// The channels to the scripted students, by number.
+    orders: BTreeMap<usize, mpsc::Sender<Order>>,
+    observed: Arc<Mutex<Observed>>,
     tasks: JoinSet<()>,
 }
 
 impl Students {
     /// They reach the cluster's nodes in turn, as through a load balancer.
     pub fn new(cluster: &Cluster) -> Result<Self> {
+        Self::at(cluster.nodes().iter().map(|node| node.ports().http).collect())
+    }
+
+    /// They reach the nodes with these HTTP addresses in turn.
+    pub fn at(entries: Vec<SocketAddr>) -> Result<Self> {
         let client = |host| {
             let local = IpAddr::from(Ipv4Addr::new(127, 0, 1, host));
             Ok((
@@ -76,27 +114,68 @@ impl Students {
                     .build()?,
             ))
         };
-        let entries = cluster.nodes().iter().map(|node| node.ports().http).collect();
         Ok(Self {
             entries,
             clients: (1..=ADDRESSES).map(client).collect::<Result<_>>()?,
             tally: Arc::default(),
+            orders: BTreeMap::new(),
+            observed: Arc::default(),
             tasks: JoinSet::new(),
         })
     }
 
     /// Sends a student to a meeting after a delay. A released client knows no queue, and gets the whole roster.
     pub fn send(&mut self, meeting: &Meeting, delay: Duration, is_released: bool) {
+        let student = self.next_student(&meeting.id, is_released);
+        self.tasks.spawn(student.run(delay));
+    }
+
+    /// Like [`Self::send`], but the student takes orders, downloads slides, and notes what it receives.
+    pub fn send_scripted(&mut self, meeting: &str, delay: Duration, part: Part) {
+        let student = self.next_student(meeting, false);
+        let (sender, orders) = mpsc::channel(1);
+        self.orders.insert(student.number, sender);
+        let script = Some(Script::new(student.number, orders, Arc::clone(&self.observed)));
+        self.tasks.spawn(Student { part, script, ..student }.run(delay));
+    }
+
+    /// Makes a scripted student send a signalling request, on another node if need be. Returns `ok`, or the error's code.
+    pub async fn ask(&self, number: usize, request: Value) -> Result<String> {
+        let orders = self.orders.get(&number).with_context(|| format!("student {number} has no script"))?;
+        let (reply, replied) = oneshot::channel();
+        // If the student has ended, the order is dropped, and no reply comes.
+        drop(orders.send(Order::new(request, reply)).await);
+        replied.await.with_context(|| format!("student {number} has ended: {:?}", self.tally().ended.first()))
+    }
+
+    /// What the scripted students have received so far.
+    #[must_use]
+    pub fn observed(&self) -> Observed {
+        self.observed.lock().clone()
+    }
+
+    fn next_student(&self, meeting: &str, is_released: bool) -> Student {
         let number = self.tasks.len();
         self.tally.lock().nodes.push(None);
         let ((local, http), mut nodes) = (self.clients[number % self.clients.len()].clone(), self.entries.clone());
         nodes.rotate_left(number % self.entries.len());
-        let mut join = json!({"v": 1, "id": 2, "type": "join", "meeting": meeting.id, "redirect": true});
+        let mut join = json!({"v": 1, "id": 2, "type": "join", "meeting": meeting, "redirect": true});
         if !is_released {
             (join["queue"], join["roster_limit"]) = (true.into(), 100.into());
         }
-        let student = Student { number, local, http, nodes, join, standby: None, tally: Arc::clone(&self.tally) };
-        self.tasks.spawn(student.run(delay));
+        Student {
+            number,
+            part: Part::Student,
+            local,
+            http,
+            node: nodes[0],
+            nodes,
+            join,
+            room_token: String::new(),
+            standby: None,
+            script: None,
+            tally: Arc::clone(&self.tally),
+        }
     }
 
     /// What has happened so far.
@@ -121,13 +200,19 @@ impl Students {
 
 struct Student {
     number: usize,
+    part: Part,
     local: IpAddr,
     http: reqwest::Client,
+    /// The node of the latest join.
+    node: SocketAddr,
     /// The nodes to try, the next one first.
     nodes: Vec<SocketAddr>,
     join: Value,
+    /// For REST requests. The token in `join` is replaced by a ticket.
+    room_token: String,
     /// A connection to the first of `nodes`.
     standby: Option<Signalling>,
+    script: Option<Script>,
     tally: Arc<Mutex<Tally>>,
 }
 
@@ -135,7 +220,7 @@ struct Student {
 struct Joined {
     node: u64,
     session: String,
-    resume: Resumption,
+    resume: Option<Resumption>,
 }
 
 /// The error that ends a student, with the node's message.
@@ -158,7 +243,9 @@ impl Student {
         sleep(delay).await;
         let (mut arrived, mut _previous) = (Some(Instant::now()), None);
         loop {
-            let error = match self.enter().await {
+            let entered = self.enter().await;
+            self.tally.lock().waiting.remove(&self.number);
+            let error = match entered {
                 Ok((mut socket, joined)) => {
                     self.tally.lock().waits.extend(arrived.take().map(|at| at.elapsed()));
                     self.tally.lock().nodes[self.number] = Some(joined.node);
@@ -194,14 +281,24 @@ impl Student {
         }
     }
 
+    fn url(&self, node: SocketAddr, path: &str) -> String {
+        format!("http://{node}/api/meeting/{}/{path}", self.join["meeting"].as_str().unwrap_or_default())
+    }
+
     async fn request_token(&mut self) -> Result<()> {
-        let url =
-            format!("http://{}/api/meeting/{}/join", self.nodes[0], self.join["meeting"].as_str().unwrap_or_default());
-        let response =
-            self.http.post(url).json(&json!({"participant_name": format!("Student {}", self.number)})).send().await?;
+        let mut fields = json!({"participant_name": student_name(self.number)});
+        if self.part == Part::Viewer {
+            fields["audience"] = true.into();
+        }
+        let mut request = self.http.post(self.url(self.nodes[0], "join")).json(&fields);
+        if let Some(script) = &self.script {
+            request = request.header("idempotency-key", &script.join_key);
+        }
+        let response = request.send().await?;
         let seconds = response.headers().get("retry-after").and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
         let mut body: Value = response.json().await?;
         self.join["token"] = body["data"]["access_token"].take();
+        self.room_token = self.join["token"].as_str().unwrap_or_default().to_owned();
         if self.join["token"].is_null() {
             Err(self.refused(&body, seconds.map(|seconds| seconds * 1000)).await)
         } else {
@@ -219,6 +316,7 @@ impl Student {
     }
 
     async fn send_join(&mut self) -> Result<Signalling> {
+        self.node = self.nodes[0];
         let mut socket = match self.standby.take() {
             Some(socket) => socket,
             None => timeout(JOIN_TIMEOUT, Signalling::open_from(self.local, self.nodes[0])).await??,
@@ -233,11 +331,24 @@ impl Student {
         }
         self.join["redirect"] = self.join["resume"].is_null().into();
         let mut socket = self.send_join().await?;
+        // In the waiting room, the node is silent until it is pinged.
+        let (mut is_waiting, mut has_pinged) = (false, false);
         loop {
-            let text = timeout(JOIN_TIMEOUT, socket.receive()).await?.context("closed")?;
+            let Ok(text) = timeout(JOIN_TIMEOUT, socket.receive()).await else {
+                ensure!(is_waiting && !std::mem::replace(&mut has_pinged, true), "the node is silent");
+                socket.send(PING).await?;
+                continue;
+            };
+            let text = text.context("closed")?;
+            has_pinged = false;
+            self.note(&text);
             match type_of(&text) {
                 "joined" => return Ok((socket, serde_json::from_str(&text)?)),
                 "queued" => self.tally.lock().queued += 1,
+                "waiting" => {
+                    is_waiting = true;
+                    self.tally.lock().waiting.insert(self.number);
+                }
                 "error" => {
                     let error: Value = serde_json::from_str(&text)?;
                     if error["to"].is_null() || self.join["redirect"] == false {
@@ -254,17 +365,29 @@ impl Student {
 
     /// Returns when the student is asked to move, and fails when its session is lost.
     async fn attend(&mut self, socket: &mut Signalling, joined: Joined) -> Result<()> {
-        let tracks = json!([{"source": "microphone", "muted": true}]);
+        let publishes = self.part == Part::Student;
+        let tracks = if publishes { json!([{"source": "microphone", "muted": true}]) } else { json!([]) };
         let was = std::mem::replace(&mut self.join["resume"], json!({"session": joined.session, "tracks": tracks}));
-        if was.is_null() {
+        if publishes && was.is_null() {
             socket.send(&json!({"v": 1, "id": 3, "type": "publish", "tracks": tracks}).to_string()).await?;
         }
-        self.stand_by(joined.resume).await;
+        if let Some(resumption) = joined.resume {
+            self.stand_by(resumption).await;
+        }
+        if let Some(script) = &mut self.script {
+            script.start_session();
+        }
         let mut has_pinged = false;
         loop {
             let of_standby = async {
                 match &mut self.standby {
                     Some(standby) => standby.receive().await,
+                    None => pending().await,
+                }
+            };
+            let of_script = async {
+                match &mut self.script {
+                    Some(script) => script.next_request().await,
                     None => pending().await,
                 }
             };
@@ -276,13 +399,18 @@ impl Student {
                     self.standby.take_if(|_| text.is_none());
                     continue;
                 }
+                request = of_script => {
+                    socket.send(&request).await?;
+                    continue;
+                }
                 () = sleep(if has_pinged { SILENCE.1 } else { SILENCE.0 }) => {
                     ensure!(!std::mem::replace(&mut has_pinged, true), "the node is silent");
-                    socket.send(r#"{"v":1,"id":4,"type":"ping"}"#).await?;
+                    socket.send(PING).await?;
                     continue;
                 }
             };
             has_pinged = false;
+            self.note(&text);
             match type_of(&text) {
                 "standbys" => self.stand_by(serde_json::from_str(&text)?).await,
                 "move" => {
@@ -293,6 +421,19 @@ impl Student {
                 "closed" => bail!(Ended(text)),
                 _ => {}
             }
+        }
+    }
+
+    /// Passes a frame to the script, and downloads the slide that it shows.
+    fn note(&mut self, text: &str) {
+        if type_of(text) == "token" {
+            let frame: Value = serde_json::from_str(text).unwrap_or_default();
+            self.room_token = frame["access_token"].as_str().unwrap_or_default().to_owned();
+        }
+        let Some(Slide { deck, page }) = self.script.as_mut().and_then(|script| script.note(text)) else { return };
+        let url = self.url(self.node, &format!("whiteboards/{deck}/slides/{page}?size=small"));
+        if let Some(script) = &mut self.script {
+            script.download(page, self.http.get(url).bearer_auth(&self.room_token));
         }
     }
 

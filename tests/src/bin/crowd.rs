@@ -16,6 +16,11 @@
 //! ```
 //!
 //! At the end of its input, all participants leave.
+//!
+//! With `--hall`, the program is the audience of a lecture instead, and has the commands of the module `hall`.
+
+#[path = "crowd/hall.rs"]
+mod hall;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -38,9 +43,9 @@ const BITRATE: u32 = 150_000;
 /// Participants without a browser, who stay in a meeting until the input ends.
 #[derive(Debug, Parser)]
 struct Arguments {
-    /// The participants, as NAME=URL of a node.
-    #[arg(required = true, value_parser = participant)]
-    participants: Vec<(String, String)>,
+    /// The participants, as NAME=URL of a node. With --hall, only the URLs.
+    #[arg(required = true)]
+    participants: Vec<String>,
     /// The id of the meeting.
     #[arg(long)]
     meeting: String,
@@ -50,11 +55,8 @@ struct Arguments {
     /// The local address for media, if it is not the one that routes to the URL of the node.
     #[arg(long)]
     local_ip: Option<IpAddr>,
-}
-
-fn participant(text: &str) -> Result<(String, String)> {
-    let (name, url) = text.split_once('=').context("expected NAME=URL")?;
-    Ok((name.to_owned(), url.to_owned()))
+    #[command(flatten)]
+    audience: hall::HallArguments,
 }
 
 type Crowd = BTreeMap<String, Participant>;
@@ -62,7 +64,10 @@ type Crowd = BTreeMap<String, Participant>;
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let joining = arguments.participants.iter().map(|(name, url)| join(&arguments, name, url));
+    if let Some(size) = arguments.audience.hall {
+        return hall::run(&arguments.audience, size, &arguments.meeting, &arguments.participants).await;
+    }
+    let joining = arguments.participants.iter().map(|participant| join(&arguments, participant));
     let crowd: Crowd = try_join_all(joining).await?.into_iter().collect();
     let ids: BTreeMap<_, _> = crowd.iter().map(|(name, participant)| (name, participant.id())).collect();
     say(json!({ "ids": ids }));
@@ -82,7 +87,8 @@ async fn main() -> Result<()> {
 }
 
 /// Connects a participant.
-async fn join(arguments: &Arguments, name: &str, url: &str) -> Result<(String, Participant)> {
+async fn join(arguments: &Arguments, participant: &str) -> Result<(String, Participant)> {
+    let (name, url) = participant.split_once('=').with_context(|| format!("{participant:?}: expected NAME=URL"))?;
     let options = Options { local_ip: arguments.local_ip, ..Options::new(url, &arguments.meeting, name).resuming() };
     let options = match &arguments.clips {
         Some(clips) => publishing(options, clips)?,
