@@ -242,14 +242,18 @@ class Cluster:
             name = f'advertise = "node{number}.test"\n'
         zone = f'zone = "{node["zone"]}"\n' if "zone" in node else ""
         url = f'node_url = "{node["url"]}"\n' if "url" in node else ""
+        no_limits = (
+            "soft_limit = 0\nhard_limit = 0\n"
+            "[limits]\nrequests = 0\nmeetings = 0\npeople = 0\nmessages = 0\npasswords = 0\njoins = 0\n"
+        )
+        limits = "" if self.known.get("default_limits") else no_limits
         self.config(number).write_text(
             f'data_dir = "{self.data(number)}"\n{zone}'
             f'[http]\nlisten = "{http}"\n{url}'
             f'[control]\nlisten = "{control}"\n{name}'
             f'[media_link]\nlisten = "{media_link}"\n{name}'
-            f'[media]\nlisten = "{media}"\nworkers = 1\nsoft_limit = 0\nhard_limit = 0\n'
+            f'[media]\nlisten = "{media}"\nworkers = 1\n{limits}'
             "[auth]\nguest_users = true\n"
-            "[limits]\nrequests = 0\nmeetings = 0\npeople = 0\nmessages = 0\npasswords = 0\njoins = 0\n"
             '[log]\nfilter = "info"\nformat = "text"\n'
             + ("" if own is None else extras.prepare_node(self.extras, home, own, number))
         )

@@ -61,7 +61,7 @@ def up(cluster: Cluster, arguments: Arguments) -> None:
     cluster.folder.mkdir(parents=True, exist_ok=True)
     # What an earlier cluster may have left, although its record is gone.
     cluster.remove(keep=True)
-    cluster.state = {"bin": path, "nodes": {}, "with": wanted}
+    cluster.state = {"bin": path, "nodes": {}, "with": wanted, "default_limits": arguments.default_limits}
     if zones or arguments.faults or wanted:
         cluster.state["network"] = Network.plan(cluster.folder).record
     for number in range(1, count + 1):
@@ -481,6 +481,7 @@ def parser(description: str | None) -> tuple[Parser, Callable[..., Parser]]:
     one.add_argument("--profile", choices=("dev", "release"), default="dev")
     one.add_argument("--bin", help="use this binary instead of building one")
     one.add_argument("--set", action="append", default=[], metavar="KEY=VALUE", help="a setting of all nodes")
+    one.add_argument("--default-limits", action="store_true", help="keep the rate limits and load limits of a production node")
     one.add_argument("--with", dest="extras", default="", metavar="tls,bucket,disks", help="more that can fail; implies --faults")
     one.set_defaults(browsers=True, keep=False)
     one = command("status", status)
