@@ -1,4 +1,4 @@
-//! A [`Directory`] that group-commits the session commands of this node (`api/adr/0011-batches.md`).
+//! A [`Directory`] that group-commits this node's session commands and votes (`api/adr/0011-batches.md`).
 //!
 //! ```text
 //! propose ─► open batch ─► the previous batch is decided, or this one is full ─► one log entry ─► a result for each
@@ -24,9 +24,6 @@ use tokio::sync::watch;
 use tokio::task::yield_now;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
-
-/// The first cluster version with batches.
-const SINCE_VERSION: u8 = 4;
 
 /// The maximum size of a batch's commands in bytes. They grow a little when they are encoded in the batch's version.
 const BYTES_MAX: usize = VALUE_MAX / 4 * 3;
@@ -144,7 +141,7 @@ impl Directory for Batching {
         meeting: Option<MeetingId>,
         command: Command,
     ) -> BoxFuture<'_, Result<Written, ProposeError>> {
-        if !command.is_batchable() || self.read_local().cluster_version() < SINCE_VERSION {
+        if command.batchable_since().is_none_or(|since| self.read_local().cluster_version() < since) {
             return self.directory.propose_for(author, meeting, command);
         }
         Box::pin(async move {

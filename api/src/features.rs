@@ -35,6 +35,7 @@ pub(crate) mod revocation;
 pub(crate) mod scheduling;
 pub mod streams;
 pub mod webhooks;
+pub(crate) mod webinars;
 pub mod whiteboards;
 
 use std::sync::Arc;
@@ -50,6 +51,7 @@ use participants::audience::Audience;
 use reactions::collector::Reactions;
 use recordings::media::IndexCache;
 use whiteboards::Whiteboards;
+use whiteboards::slides::cache::SlideCache;
 
 /// All endpoints of the REST API. `guest_tokens` is [`crate::settings::Settings::guest_tokens`].
 pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
@@ -87,7 +89,9 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Scheduling", scheduling::routes::endpoints()),
         tagged("Streams", streams::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),
+        tagged("Webinars", webinars::routes::endpoints()),
         tagged("Whiteboards", whiteboards::routes::endpoints()),
+        tagged("Whiteboards", whiteboards::slides::routes::endpoints()),
     ];
     features.into_iter().flatten().collect()
 }
@@ -99,6 +103,7 @@ pub(crate) fn state(limits: Limits, whiteboards: Whiteboards) -> Extensions {
     state.insert(Arc::new(Guesses::new(limits.codes)));
     state.insert(Arc::new(Reactions::default()));
     state.insert(Arc::new(IndexCache::default()));
+    state.insert(Arc::new(SlideCache::default()));
     state.insert(Arc::new(whiteboards));
     state
 }

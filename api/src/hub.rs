@@ -50,8 +50,8 @@ const SEARCH_INTERVAL: Duration = Duration::from_secs(3);
 /// An update for the subscribers of a meeting.
 #[derive(Debug, Clone)]
 pub(crate) enum MeetingUpdate {
-    /// New events. All events of one log entry are in the same update. In a large meeting, the roster replaces the
-    /// events about other participants.
+    /// New events. All events of one log entry are in the same update. In a large meeting or a webinar, the roster
+    /// replaces the events about other participants.
     Events(Arc<[Arc<SharedEvent>]>, Option<Arc<Roster>>),
     /// Events were missed. The subscriber must read the complete state of the meeting.
     Reset,
@@ -174,11 +174,13 @@ impl Hub {
 }
 
 impl Subscription {
-    /// A participant's view of the roster, if the meeting is large. For a part of it, the last update's roster will do.
-    /// The next update then brings the rest, and the join takes no time that grows with the meeting.
+    /// A participant's view of the roster, if the meeting is large or a webinar. For a part of it, the last update's
+    /// roster will do. The next update then brings the rest, and the join takes no time that grows with the meeting.
     pub(crate) fn roster(&self, state: &State, me: ParticipantId, limit: Option<u32>) -> Option<RosterView> {
         let Channel { meeting, describe, roster, .. } = &*self.channel;
-        let known = limit.and_then(|_| roster.lock().clone());
+        // A roster from before the meeting became a webinar would show everyone.
+        let is_same_kind = |known: &Arc<Roster>| known.is_webinar == state.is_webinar(*meeting);
+        let known = limit.and_then(|_| roster.lock().clone()).filter(is_same_kind);
         let view = RosterView::new(known.or_else(|| self.channel.roster_at(state))?, me);
         let own = state.roster_record(*meeting, me).map(|record| Listed::new(Arc::clone(record), *describe));
         Some(view.with_own(state.revision(), own))

@@ -131,6 +131,9 @@ fn operation(endpoint: &Endpoint, example: Option<&Value>) -> Value {
         let content = json!({BINARY: {"schema": binary()}, "multipart/form-data": {"schema": form}});
         operation["requestBody"] = json!({"required": true, "content": content});
     }
+    if let Some(schema) = &endpoint.form {
+        operation["requestBody"] = json!({"required": true, "content": {"multipart/form-data": {"schema": schema}}});
+    }
     operation
 }
 

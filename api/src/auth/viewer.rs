@@ -117,10 +117,18 @@ impl Viewer {
         is_known && state.is_file_visible_to(file, self.participant, self.is_host)
     }
 
+    /// False for the attendees that a webinar hides from the viewer.
+    pub(crate) fn is_shown(&self, state: &State, other: &Participant) -> bool {
+        self.is_host || state.shows(self.participant, other)
+    }
+
     /// Whether somebody was in the meeting in the viewer's periods, or is expected in a meeting that they follow.
     pub(crate) fn sees_person(&self, state: &State, other: &Participant) -> bool {
         if self.participant == Some(other.id) {
             return true;
+        }
+        if !self.is_shown(state, other) {
+            return false;
         }
         let Some(joined_at) = other.joined_at else {
             let is_personal = state.meeting(self.meeting).is_some_and(|record| state.is_personal(record));

@@ -5,5 +5,5 @@ mod errors;
 pub(crate) mod media_types;
 pub(crate) mod names;
 pub(crate) mod routes;
-mod upload;
+pub(crate) mod upload;
 pub(crate) mod view;

@@ -5,6 +5,7 @@ pub(crate) mod attributes;
 pub(crate) mod audience;
 pub(crate) mod join;
 mod preview;
+pub(crate) mod refusals;
 pub(crate) mod rejoin;
 pub(crate) mod routes;
 pub(crate) mod view;

@@ -48,6 +48,8 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["files", "{file_id}", ..] => id(item).map(Need::File),
         ["polls", "{poll_id}", ..] => id(item).map(Need::Poll),
         ["questions", "{question_id}", ..] => id(item).map(Need::Question),
+        // Slides are files, which stay in memory with their whiteboard.
+        ["whiteboards", "{whiteboard_id}", "slides", ..] => None,
         ["whiteboards", "{whiteboard_id}", ..] => id(item).map(|whiteboard| Need::All(Drawing(whiteboard))),
         // A share can be withdrawn while the storage is down. A thumbnail is part of the composite video.
         ["recordings", "{recording_id}", "share" | "access" | "thumbnail"] => None,

@@ -404,8 +404,13 @@ pub(crate) fn count_request(app: &App, who: &str, parts: &Parts) -> Result<(), P
         }
         taken.map(drop).map_err(Problem::rate_limited)
     };
+    let action = parts.extensions.get::<LimitedAction>();
+    if action == Some(&LimitedAction::Slide) {
+        // Failures are not refunded, because no other limit counts them.
+        return take(&quotas.slides);
+    }
     take(&quotas.requests)?;
-    if let Some(action) = parts.extensions.get::<LimitedAction>() {
+    if let Some(action) = action {
         take(action.quota(quotas))?;
         if let Some(context) = context {
             context.set_counted(CountedAction { action: *action, at: now, who: who.to_owned() });

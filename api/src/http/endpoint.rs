@@ -68,6 +68,8 @@ pub(crate) enum LimitedAction {
     People,
     /// Sending a chat message.
     Message,
+    /// Uploading or reading a page of slides. This limit replaces the one for all requests.
+    Slide,
 }
 
 impl LimitedAction {
@@ -77,6 +79,7 @@ impl LimitedAction {
             Self::Meeting => &quotas.meetings,
             Self::People => &quotas.people,
             Self::Message => &quotas.messages,
+            Self::Slide => &quotas.slides,
         }
     }
 }
@@ -104,6 +107,8 @@ pub(crate) struct Endpoint {
     pub(crate) success: fn(&mut SchemaGenerator) -> Success,
     /// Whether the request body is a file.
     pub(crate) takes_file: bool,
+    /// The JSON Schema of the request body, if that is a multipart form.
+    pub(crate) form: Option<Value>,
     /// Whether the request body is a CSV file.
     pub(crate) takes_table: bool,
     service: MethodRouter<App>,
@@ -157,6 +162,7 @@ macro_rules! methods {
                 path_parameter: None,
                 success: H::Output::document,
                 takes_file: false,
+                form: None,
                 takes_table: false,
                 service,
             }
@@ -185,6 +191,11 @@ impl Endpoint {
     /// Takes a file as the request body.
     pub(crate) fn takes_file(self) -> Self {
         Self { takes_file: true, ..self }
+    }
+
+    /// Takes a multipart form with this JSON Schema as the request body.
+    pub(crate) fn takes_form(self, schema: Value) -> Self {
+        Self { form: Some(schema), ..self }
     }
 
     /// Takes a CSV file as the request body.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use parking_lot::Mutex;
 use plenary_directory::model::{MeetingId, ParticipantId};
-use plenary_directory::state::{Event, State};
+use plenary_directory::state::{Event, EventKind, State};
 use tokio::sync::mpsc;
 
 use super::roster::{Describe, Roster};
@@ -23,7 +23,7 @@ pub(super) struct Channel {
     pub(super) meeting: MeetingId,
     pub(super) describe: Describe,
     pub(super) subscribers: Mutex<BTreeMap<u64, Subscriber>>,
-    /// Set from the time that the meeting is large, even if it shrinks again.
+    /// Set from the time that the meeting is large or a webinar, even if that ends.
     pub(super) roster: Mutex<Option<Arc<Roster>>>,
     /// Whether a subscriber waits for a reset.
     pub(super) owes_reset: AtomicBool,
@@ -46,11 +46,12 @@ struct Delivery {
 }
 
 impl Channel {
-    /// The roster at this state or a later one, if the meeting is large.
+    /// The roster at this state or a later one, if the meeting is large. A webinar has one at any size, so that only
+    /// [`super::RosterView`] decides whom its attendees are shown.
     pub(super) fn roster_at(&self, state: &State) -> Option<Arc<Roster>> {
         let mut roster = self.roster.lock();
-        let is_large = || state.connected_count(self.meeting) > LARGE_MEETING;
-        if roster.as_ref().map_or_else(is_large, |known| known.revision < state.revision()) {
+        let is_needed = || state.connected_count(self.meeting) > LARGE_MEETING || state.is_webinar(self.meeting);
+        if roster.as_ref().map_or_else(is_needed, |known| known.revision < state.revision()) {
             *roster = Some(Arc::new(Roster::new(state, self.meeting, roster.as_deref(), self.describe)));
         }
         roster.clone()
@@ -103,7 +104,10 @@ impl Channel {
         }
         let has_sessions = || self.subscribers.lock().values().any(|one| matches!(one.interest, Interest::Session(_)));
         let is_needed = || self.roster.lock().is_some() || has_sessions();
-        let roster = if !personal.is_empty() && is_needed() { self.roster_at(state) } else { None };
+        // A change of the meeting can make it a webinar, or end that.
+        let has_changed =
+            !personal.is_empty() || events.iter().any(|event| matches!(event.kind, EventKind::MeetingChanged { .. }));
+        let roster = if has_changed && is_needed() { self.roster_at(state) } else { None };
         common.retain(|event| roster.is_none() || event.subject().is_none());
         Delivery { common: common.into(), personal, roster }
     }

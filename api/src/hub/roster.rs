@@ -1,7 +1,7 @@
-//! The roster of a large meeting, serialised once for all of this node's clients.
+//! The roster of a large meeting or a webinar, serialised once for all of this node's clients.
 //!
 //! Clients get the difference between two snapshots instead of each event. That merges a participant's changes, and
-//! lets a client follow only the most relevant part.
+//! lets a client follow only the most relevant part. A webinar's attendees follow only the stage.
 
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
@@ -29,6 +29,7 @@ type List = Arc<[Arc<Listed>]>;
 #[derive(Debug)]
 pub(crate) struct Roster {
     pub(crate) revision: u64,
+    pub(super) is_webinar: bool,
     all: List,
     ranking: OnceLock<Ranking>,
     /// The changes since earlier rosters, by their revision.
@@ -43,6 +44,10 @@ struct Ranking {
     /// The raised hands of each room, in order. Clients count them to show a hand's place.
     hands: BTreeMap<Option<RoomId>, Vec<usize>>,
     hosts: Vec<usize>,
+    /// Everyone who is not an attendee.
+    panel: Vec<usize>,
+    /// The attendees on the stage of a webinar's main room.
+    speakers: Vec<usize>,
 }
 
 impl Ranking {
@@ -52,6 +57,11 @@ impl Ranking {
             ranking.people.entry(record.room).or_default().push(index);
             ranking.hands.entry(record.room).or_default().extend(record.hand_raised_at.map(|_| index));
             ranking.hosts.extend(record.role.can_moderate().then_some(index));
+            if record.role != Role::Attendee {
+                ranking.panel.push(index);
+            } else if record.is_shown_to(None) {
+                ranking.speakers.push(index);
+            }
         }
         ranking.people.values_mut().for_each(|people| people.sort_by_cached_key(|index| all[*index].rank()));
         ranking.hands.values_mut().for_each(|hands| hands.sort_by_key(|index| all[*index].record.hand_raised_at));
@@ -72,7 +82,7 @@ impl Listed {
         let sends = |source| tracks.iter().any(|track| track.source.source_type() == source && !track.muted);
         match one.hand_raised_at {
             _ if one.role.can_moderate() || one.role == Role::Presenter => (0, None),
-            _ if one.spotlighted_at.is_some() || sends(SourceType::Screen) => (0, None),
+            _ if one.spotlighted_at.is_some() || one.stage.is_some() || sends(SourceType::Screen) => (0, None),
             _ if sends(SourceType::Microphone) => (1, None),
             Some(at) => (2, Some(at)),
             None => (if sends(SourceType::Camera) { 3 } else { 4 }, None),
@@ -90,7 +100,8 @@ impl Roster {
             same.map_or_else(|| Listed::new(Arc::clone(record), describe), Arc::clone)
         };
         let all = state.roster_records(meeting).map(list).collect();
-        Self { revision: state.revision(), all, ranking: OnceLock::new(), changes: Mutex::default() }
+        let (revision, is_webinar) = (state.revision(), state.is_webinar(meeting));
+        Self { revision, is_webinar, all, ranking: OnceLock::new(), changes: Mutex::default() }
     }
 
     fn find(&self, id: ParticipantId) -> Option<&Arc<Listed>> {
@@ -110,13 +121,25 @@ impl Roster {
 
     /// `own`, and the participants who are most relevant to them.
     fn part(&self, limit: usize, own: Option<&Arc<Listed>>) -> List {
-        let mut indices: Vec<usize> = if limit < self.all.len() {
-            let (Ranking { people, hands, hosts }, room) = (self.ranking(), own.and_then(|own| own.record.room));
+        let indices = if limit < self.all.len() {
+            let (Ranking { people, hands, hosts, .. }, room) = (self.ranking(), own.and_then(|own| own.record.room));
             let lists = [people.get(&room), hands.get(&room), Some(hosts)];
             lists.into_iter().flatten().flat_map(|list| list.iter().take(limit)).copied().collect()
         } else {
             (0..self.all.len()).collect()
         };
+        self.list(indices, own)
+    }
+
+    /// `own`, and those whom a webinar shows to this attendee or viewer: see [`Participant::is_shown_to`].
+    fn stage(&self, own: Option<&Arc<Listed>>) -> List {
+        let Ranking { people, panel, speakers, .. } = self.ranking();
+        let room = own.and_then(|own| own.record.room);
+        let attendees = if room.is_some() { people.get(&room) } else { Some(speakers) };
+        self.list(panel.iter().chain(attendees.into_iter().flatten()).copied().collect(), own)
+    }
+
+    fn list(&self, mut indices: Vec<usize>, own: Option<&Arc<Listed>>) -> List {
         indices.sort_unstable();
         indices.dedup();
         let mut part: Vec<_> = indices.into_iter().map(|index| Arc::clone(&self.all[index])).collect();
@@ -130,7 +153,7 @@ impl Roster {
     }
 }
 
-/// What one client knows of a large roster.
+/// What one client knows of a [`Roster`].
 #[derive(Debug)]
 pub(crate) struct RosterView {
     roster: Arc<Roster>,
@@ -160,6 +183,20 @@ impl RosterView {
         }
     }
 
+    pub(crate) fn is_webinar(&self) -> bool {
+        self.roster.is_webinar
+    }
+
+    /// Whether the client is shown only the stage.
+    pub(crate) fn is_restricted(&self) -> bool {
+        self.is_webinar() && self.own.1.as_ref().is_none_or(|own| own.record.role == Role::Attendee)
+    }
+
+    /// The participants whom the client knows.
+    pub(crate) fn sent_ids(&self) -> impl Iterator<Item = ParticipantId> {
+        self.sent.iter().flat_map(|(list, _)| list.iter()).map(|one| one.record.id)
+    }
+
     /// The elements of `joined.roster` as JSON, and `joined.total`.
     pub(crate) fn open(&mut self, limit: Option<u32>) -> (String, Option<u32>) {
         let list = self.select(limit);
@@ -187,6 +224,12 @@ impl RosterView {
     /// Chooses the participants to send, and records them as sent.
     fn select(&mut self, limit: Option<u32>) -> List {
         let (roster, (own_revision, own)) = (&self.roster, &self.own);
+        if self.is_restricted() {
+            // There is no total, because it would change with every join.
+            let list = roster.stage(own.as_ref());
+            (self.sent, self.sent_total) = (Some((Arc::clone(&list), None)), None);
+            return list;
+        }
         let limit = limit.map_or(usize::MAX, |limit| limit as usize);
         let is_whole = limit >= roster.all.len() && *own_revision <= roster.revision;
         let list = if is_whole { Arc::clone(&roster.all) } else { roster.part(limit, own.as_ref()) };

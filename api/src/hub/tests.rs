@@ -1,7 +1,7 @@
 use plenary_directory::clock::Clock;
 use plenary_directory::local::Local;
-use plenary_directory::model::{Device, NodeId, ParticipantId, Role, RoomId, SessionId};
-use plenary_directory::state::{Command, Event, EventKind, NewMeeting, Proposal, ProposalId, State};
+use plenary_directory::model::{Device, NodeId, ParticipantId, Permission, Role, RoomId, SessionId};
+use plenary_directory::state::{Command, Event, EventKind, MeetingPatch, NewMeeting, Proposal, ProposalId, State};
 use plenary_protocol::{Push, PushFrame, ServerFrame, VERSION};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -108,5 +108,35 @@ async fn the_death_of_a_node_with_5000_sessions_resets_nobody() {
         let update = timeout(DEADLINE, subscription.updates.recv()).await.expect("delivered");
         assert!(matches!(&update, Some(MeetingUpdate::Events(events, None)) if events.len() == count), "{update:?}");
         assert!(subscription.updates.is_empty());
+    }
+}
+
+#[tokio::test]
+async fn a_meeting_that_becomes_a_webinar_shows_an_attendee_nobody_else_in_joins_and_updates() {
+    for size in [3, 60] {
+        let (directory, me) = (filled(1, size), ParticipantId::from_uuid(Uuid::from_u128(size)));
+        let hub = Hub::new(Arc::clone(&directory) as _, describe_member);
+        let mut subscription = hub.subscribe(meeting(1), Interest::Session(me));
+        for is_webinar in [true, false, true] {
+            let permissions = [(Permission::SeeAttendees, !is_webinar)].into();
+            let patch = Arc::new(MeetingPatch { permissions, ..MeetingPatch::default() });
+            directory
+                .propose(None, Command::UpdateMeeting { meeting: meeting(1), patch, expected: None })
+                .await
+                .unwrap();
+            let (state, events) = hub.feed.take_of(meeting(1));
+            let known = |mut view: RosterView| {
+                drop(view.open(None));
+                view.sent_ids().count() as u128
+            };
+            // A join comes before the update, and a reset has no limit.
+            let views = [Some(10), None].map(|limit| subscription.roster(&state, me, limit).expect("a roster"));
+            subscription.channel.deliver(&state, events).await;
+            let Ok(MeetingUpdate::Events(_, Some(roster))) = subscription.updates.try_recv() else {
+                panic!("a roster")
+            };
+            let expected = if is_webinar { 1 } else { size };
+            assert_eq!((views.map(known), known(RosterView::new(roster, me))), ([expected; 2], expected));
+        }
     }
 }

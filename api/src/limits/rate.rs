@@ -23,6 +23,12 @@ pub(crate) const PEOPLE_PER_ADDRESS: u32 = 1_000;
 /// An upper bound for the requests without a token that one person makes between opening a link and waiting for a host.
 const REQUESTS_PER_ARRIVAL: u32 = 20;
 
+/// The limit for the pages of slides is this many times that for other requests, since a deck takes one for each page.
+const SLIDES_FACTOR: u32 = 10;
+
+/// How often in a minute a node tells a meeting's hosts that it is full.
+const REFUSAL_NOTICES: u32 = 6;
+
 /// Expired windows are removed when the table has at least this many callers and has doubled since the last cleanup.
 const CLEANUP_THRESHOLD: usize = 10_000;
 
@@ -31,7 +37,7 @@ const CLEANUP_THRESHOLD: usize = 10_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Limits {
-    /// All requests.
+    /// All requests. The pages of slides are counted separately, with ten times this limit.
     pub requests: u32,
     /// Requests from one address without a valid token.
     pub anonymous_requests: u32,
@@ -232,6 +238,10 @@ pub(crate) struct Quotas {
     /// Failed single sign-ons from one address.
     pub(crate) failed_sign_ins: Quota,
     pub(crate) joins: Quota,
+    /// Uploads and downloads of the pages of slides, which don't count as `requests`.
+    pub(crate) slides: Quota,
+    /// Notices that a meeting is full, per meeting.
+    pub(crate) refusals: Quota,
 }
 
 impl Quotas {
@@ -258,6 +268,8 @@ impl Quotas {
             password_resets: Quota::new("password resets", limits.passwords),
             failed_sign_ins: mistakes("failed sign-ins"),
             joins: Quota::new("joins", limits.joins),
+            slides: Quota::new("slides", limits.requests.saturating_mul(SLIDES_FACTOR)),
+            refusals: Quota::new("refusals", REFUSAL_NOTICES),
         }
     }
 }

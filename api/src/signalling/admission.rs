@@ -25,6 +25,7 @@ use crate::auth::{Grant, Ticket, TokenError};
 use crate::balance::join_queue::Lane;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
+use crate::features::participants::refusals;
 use crate::features::participants::view::member_of;
 use crate::hub::{Interest, RosterView, Subscription};
 use crate::input;
@@ -44,7 +45,7 @@ pub(super) struct OpenedSession {
     pub(super) admission: Admission,
     pub(super) events: mpsc::Receiver<MediaEvent>,
     pub(super) subscription: Subscription,
-    /// Set in a large meeting. The roster in `admission` is empty then.
+    /// Set in a large meeting or a webinar. The roster in `admission` is empty then.
     pub(super) roster: Option<RosterView>,
     /// Keeps the client counted in the audience. Set only for viewers.
     pub(super) viewer: Option<Viewer>,
@@ -316,6 +317,9 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     let resumed_at = proposed.map_err(|fault| {
         // Close the media session. Ignore errors, since it may have ended already.
         let _ = app.media().command(session, MediaCommand::Close);
+        if matches!(fault, ProposeError::Rejected(Rejection::MeetingFull)) {
+            refusals::tell_hosts(app, meeting);
+        }
         propose_error(&fault)
     })?;
     // The local state is recent enough, because a write returns only after this node has applied it.

@@ -318,9 +318,10 @@ where
             }
             Wake::Updates(updates) => {
                 self.check_person();
-                let room = self.session.room();
+                let (room, was_restricted) = (self.session.room(), self.session.is_restricted());
                 self.updates(&updates);
-                if self.session.room() != room {
+                // A restricted client learns only of the connections on stage, which may have changed.
+                if self.session.room() != room || was_restricted || self.session.is_restricted() {
                     self.tell_weak_connections();
                 }
                 self.notices.iter_mut().for_each(|notices| notices.enter(self.session.room()));

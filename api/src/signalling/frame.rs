@@ -129,9 +129,11 @@ pub(super) fn reply_to_viewer(request: &Request) -> Option<Reply> {
             | Request::Data { .. }
             | Request::E2ee { .. }
             | Request::Draw { .. }
+            | Request::TurnSlide { .. }
     );
     if is_participation {
-        let message = "viewers can't raise their hand, write, draw or have attributes: join without `audience`";
+        let message =
+            "viewers can't raise their hand, write, draw, present or have attributes: join without `audience`";
         return Some(Reply::Error(error(ErrorCode::AccessDenied, message)));
     }
     #[expect(clippy::wildcard_enum_match_arm, reason = "only these requests have tracks")]

@@ -184,7 +184,7 @@ pub(crate) struct Session {
     pushes: u64,
     /// The revision of the roster that the client has.
     revision: u64,
-    /// What the client knows of the roster, once the meeting is large.
+    /// What the client knows of the roster, once the meeting is large or a webinar.
     pub(super) roster: Option<RosterView>,
     pub(super) roster_limit: Option<u32>,
     /// The client waits for as long as its join is queued.
@@ -399,6 +399,12 @@ impl Session {
     #[must_use]
     pub(crate) const fn is_host(&self) -> bool {
         self.is_host
+    }
+
+    /// Whether the client is an attendee or a viewer of a webinar, who is shown only the stage.
+    #[must_use]
+    pub(crate) fn is_restricted(&self) -> bool {
+        self.roster.as_ref().is_some_and(RosterView::is_restricted)
     }
 
     /// Sends each of the meeting's lists that has changed. An empty list is skipped if it has never been sent.

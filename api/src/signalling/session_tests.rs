@@ -132,6 +132,8 @@ fn changed(revision: u64, who: u128, session: Option<u128>) -> SharedEvent {
         continues: None,
         is_guest: false,
         may_unmute: false,
+        may_use_camera: false,
+        stage: None,
         may_caption: false,
         room: None,
         assigned_room: None,

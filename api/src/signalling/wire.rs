@@ -92,8 +92,10 @@ pub(crate) struct List {
 /// `WaitingChanged`, `RecordingsChanged`, `StreamChanged` or `LiveCaptionsChanged` event, and when their participant's
 /// room or role changes.
 pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_host: bool) -> Vec<List> {
-    let settings = state.meeting(meeting).map(|record| settings_of(state, record)).unwrap_or_default();
-    let settings = MeetingSettings { policy: policy_of(state, meeting, me), ..settings };
+    let record = state.meeting(meeting);
+    let settings = record.map(|record| settings_of(state, record)).unwrap_or_default();
+    let max_participants = record.filter(|_| is_host).map(|record| record.max_participants);
+    let settings = MeetingSettings { policy: policy_of(state, meeting, me), max_participants, ..settings };
     let rooms = state.breakouts(meeting).map(breakout_rooms_of).unwrap_or_default();
     let rooms = List { is_empty: rooms.rooms.is_empty(), push: Push::BreakoutRooms(rooms) };
     let whiteboards = whiteboards_of(state, meeting, me);

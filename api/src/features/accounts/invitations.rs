@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Invitation, InvitationId, MailQuota, Timestamp, UserId};
+use plenary_directory::model::{Invitation, InvitationId, MailQuota, Right, Timestamp, UserId};
 use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount, Secret};
 
 use super::people;
@@ -81,8 +81,17 @@ pub(crate) async fn preview(
     address: ClientAddress,
     body: JsonObject,
 ) -> Result<ApiResponse<InvitationPreview>, Problem> {
-    let Invitation { email, name, expires_at, .. } = find(&app, &body.read(read_secret)?, address).await?;
-    Ok(ApiResponse::without_revision(InvitationPreview { email, name, expires_at }))
+    let invitation = find(&app, &body.read(read_secret)?, address).await?;
+    let keeps_name = fixed_name(&app, &invitation).is_some();
+    let Invitation { email, name, expires_at, .. } = invitation;
+    Ok(ApiResponse::without_revision(InvitationPreview { email, name, keeps_name, expires_at }))
+}
+
+/// The name in the invitation, if the policy does not let the invited person choose another.
+fn fixed_name(app: &App, invitation: &Invitation) -> Option<String> {
+    let (state, role) = (app.directory().read_local(), invitation.user_type.as_deref());
+    let is_fixed = state.policy(&invitation.tenant).is_some_and(|policy| !policy.allows(role, Right::RenameSelf));
+    invitation.name.clone().filter(|_| is_fixed)
 }
 
 /// `GET`: lists the open invitations of the caller's tenant.
@@ -115,6 +124,7 @@ pub(crate) async fn accept(
     let Acceptance { secret, name, email, password } = body.read(read_acceptance)?;
     let invitation = find(&app, &secret, address).await?;
     let email = email_of(&invitation, email)?;
+    let name = fixed_name(&app, &invitation).unwrap_or(name);
     let id = UserId::of_account(uuid::Uuid::now_v7());
     let password_hash = app.passwords.hash(&address.to_string(), password).await?;
     let account = Arc::new(NewAccount { id: id.clone(), email: email.clone(), name: name.clone(), password_hash });
@@ -172,7 +182,7 @@ pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewInvitation> {
     let email = fields.mailbox("email").map(|mailbox| mailbox.address);
     let email = fields.require("email", email);
     let (user_type, expires_at) = (people::user_type(fields), fields.protective(Protective::EXPIRES_AT, Fields::time));
-    fields.about("name", "The name of the invited person, who can change it when they accept.");
+    fields.about("name", "The name of the invited person. With `rename_self`, they can change it when they accept.");
     let (name, sends_email) = (fields.text("name", 0..=100).filter(|name| !name.is_empty()), read_send_email(fields));
     email.map(|email| NewInvitation { email, name, user_type, expires_at, sends_email })
 }

@@ -91,6 +91,9 @@ pub(crate) struct CreatedInvitation {
 pub(crate) struct InvitationPreview {
     pub(crate) email: Option<String>,
     pub(crate) name: Option<String>,
+    /// Present, and `true`, if the account gets `name`, because its role lacks the right `rename_self`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) keeps_name: bool,
     pub(crate) expires_at: Timestamp,
 }
 

@@ -51,7 +51,8 @@ impl BreakoutRoomList {
         let meeting = viewer.meeting;
         let mut people: BTreeMap<RoomId, Vec<BreakoutParticipant>> = BTreeMap::new();
         for one in state.participants(meeting).filter(|one| one.status != ParticipantStatus::Removed) {
-            if let Some(room) = one.room.or_else(|| one.assigned_room.filter(|_| is_host)) {
+            let room = one.room.or_else(|| one.assigned_room.filter(|_| is_host));
+            if let Some(room) = room.filter(|_| viewer.is_shown(state, one)) {
                 let (name, present) = (one.name.clone(), one.room.is_some());
                 let entry =
                     BreakoutParticipant { participant_id: one.id, name, unverified: one.is_unverified(), present };

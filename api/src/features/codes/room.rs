@@ -91,7 +91,10 @@ fn next_visit(app: &App, state: &State, user: &SignedInUser) -> NewMeeting {
     let is_marked = state.cluster_version() >= 4;
     let title = if is_marked { personal_room_title(state, &user.tenant, &user.id) } else { PersonalRoom::TITLE };
     let defaults = NewMeeting::new(id, room, user.tenant.clone(), user.id.clone(), title);
-    state.with_meeting_defaults(NewMeeting { waiting_room_enabled: true, guests_allowed: true, ..defaults })
+    let usual_limit = state.meeting_defaults(&user.tenant, &user.id).max_participants;
+    let max_participants = usual_limit.unwrap_or(defaults.max_participants);
+    let visit = NewMeeting { waiting_room_enabled: true, guests_allowed: true, max_participants, ..defaults };
+    state.with_meeting_defaults(visit)
 }
 
 fn respond(

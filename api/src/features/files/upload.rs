@@ -57,8 +57,8 @@ pub(crate) fn read_query(fields: &mut Fields<'_>) -> Option<(Option<String>, Opt
 
 /// The headers and body of an upload.
 pub(crate) struct UploadBody {
-    headers: HeaderMap,
-    body: Body,
+    pub(crate) headers: HeaderMap,
+    pub(crate) body: Body,
 }
 
 impl<S: Send + Sync> FromRequest<S> for UploadBody {
@@ -186,7 +186,7 @@ impl Uploads<'_> {
 
 impl ParticipantRequest {
     /// Checks that a file of this size can currently be stored.
-    fn check_size(&self, size: u64) -> Result<(), Problem> {
+    pub(crate) fn check_size(&self, size: u64) -> Result<(), Problem> {
         let settings = &self.app.settings;
         // A limit of 0 disables uploads, even of empty files.
         if size > settings.largest_file || settings.largest_file == 0 {
@@ -229,7 +229,7 @@ impl ParticipantRequest {
 }
 
 /// The multipart boundary, if the body is a form.
-fn form_boundary(headers: &HeaderMap) -> Result<Option<String>, Problem> {
+pub(crate) fn form_boundary(headers: &HeaderMap) -> Result<Option<String>, Problem> {
     if media_type(headers).as_deref() != Some("multipart/form-data") {
         return Ok(None);
     }
@@ -287,7 +287,7 @@ pub(crate) fn incomplete() -> Problem {
 }
 
 /// `has_begun` says whether a field has been read, which shows that the boundary is right.
-fn malformed_form(error: &multer::Error, has_begun: bool) -> Problem {
+pub(crate) fn malformed_form(error: &multer::Error, has_begun: bool) -> Problem {
     let is_incomplete = matches!(error, multer::Error::IncompleteStream);
     let message = if is_incomplete && has_begun {
         "the form ends too early: end it with the line `--BOUNDARY--`".to_owned()
@@ -302,7 +302,7 @@ fn malformed_form(error: &multer::Error, has_begun: bool) -> Problem {
     Problem::of_field(Code::ValidationFailed, "body", "malformed", message)
 }
 
-fn too_many(full: Full) -> Problem {
+pub(crate) fn too_many(full: Full) -> Problem {
     let (code, message) = match full {
         Full::Caller => {
             (Code::RateLimitExceeded, "you are already uploading several files: wait until one is complete")

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Features, MeetingDefaults, MeetingId, MeetingType, RoomId};
-use plenary_directory::state::{Command, NewMeeting};
+use plenary_directory::model::{Features, MeetingDefaults, MeetingId, MeetingType, Permission, RoomId};
+use plenary_directory::state::{Command, ENCRYPTED_PARTICIPANTS_MAX, NewMeeting};
 use uuid::Uuid;
 
 use super::draft::{CurrentValues, Draft};
@@ -74,6 +74,14 @@ fn new_meeting(
     let waiting_room = draft.waiting_room_enabled.unwrap_or(usual.waiting_room_enabled);
     // By default, guests can join only if a password or a waiting room protects the meeting.
     let has_access_control = password_hash.is_some() || waiting_room;
+    let e2ee = draft.e2ee.unwrap_or(false);
+    // Defaults give way to encryption, which needs the whole roster and few people. A lock still rejects the meeting.
+    let (usual_permissions, usual_limit) = if e2ee {
+        let limit = usual.max_participants.map(|limit| limit.min(ENCRYPTED_PARTICIPANTS_MAX));
+        (usual.attendee_permissions.with(Permission::SeeAttendees, true), limit)
+    } else {
+        (usual.attendee_permissions, usual.max_participants)
+    };
     let room = RoomId::from_uuid(Uuid::now_v7());
     let defaults = NewMeeting::new(id, room, user.tenant.clone(), user.id.clone(), name);
     NewMeeting {
@@ -84,14 +92,14 @@ fn new_meeting(
         invited: draft.invited.unwrap_or_default(),
         meta_data: draft.meta_data.unwrap_or(defaults.meta_data),
         meeting_type: draft.meeting_type.unwrap_or(default_type),
-        max_participants: draft.max_participants.unwrap_or(defaults.max_participants),
+        max_participants: draft.max_participants.or(usual_limit).unwrap_or(defaults.max_participants),
         password_hash,
         waiting_room_enabled: waiting_room,
         require_host_approval: draft.require_host_approval.unwrap_or(false),
         guests_allowed: draft.guests_allowed.unwrap_or(has_access_control && usual.guests_allowed),
-        e2ee: draft.e2ee.unwrap_or(false),
+        e2ee,
         features: draft.features.unwrap_or_default(),
-        denied: draft.permissions.into_iter().filter(|(_, is_granted)| !is_granted).map(|(one, _)| one).collect(),
+        denied: usual_permissions.changed(&draft.permissions).denied().collect(),
         private_chat: draft.private_chat.unwrap_or(usual.private_chat),
         chat_history: draft.chat_history.unwrap_or(usual.chat_history),
         recording: draft.recording.unwrap_or_default(),

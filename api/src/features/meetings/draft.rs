@@ -113,7 +113,7 @@ impl Draft {
             "An `instant` meeting starts when its host joins. A `recurring` meeting can be started again after it has \
              ended.",
         );
-        fields.about("max_participants", "The maximum number of connected participants, across all nodes.");
+        fields.about("max_participants", "The maximum number of connected participants. Hosts can always join.");
         fields.about("meeting_password", "People who are not invited need this password to join.");
         fields.about("waiting_room_enabled", "People who are not invited wait until a host admits them.");
         fields.about("require_host_approval", "Everyone except hosts and co-hosts waits to be admitted.");
@@ -158,9 +158,7 @@ impl Draft {
             meta_data: or_empty(fields, "meeting_meta_data", |fields, name| fields.free_object(name, MAX_META_BYTES))
                 .map(remove_server_key),
             meeting_type: fields.choice("meeting_type", &TYPES),
-            max_participants: fields
-                .integer("max_participants", 1..=MAX_PARTICIPANTS.into())
-                .and_then(|number| u32::try_from(number).ok()),
+            max_participants: read_limit(fields, "max_participants"),
             password: fields.protective(PASSWORD, password),
             waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean),
             require_host_approval: fields.protective(HOST_APPROVAL, Fields::boolean),
@@ -170,11 +168,7 @@ impl Draft {
             features: fields.protective(Protective::switches("features"), |fields, name| {
                 fields.object(name, |inner| features(inner, current.features))
             }),
-            permissions: fields
-                .protective(Protective::switches("attendee_permissions"), |fields, name| {
-                    fields.object(name, permissions)
-                })
-                .unwrap_or_default(),
+            permissions: read_permissions(fields),
             private_chat: read_private_chat(fields),
             chat_history: read_chat_history(fields),
             recording: fields.protective(Protective::when("recording_config", false), |fields, name| {
@@ -204,6 +198,18 @@ impl Draft {
         }
         draft
     }
+}
+
+/// Reads a limit of participants.
+pub(crate) fn read_limit(fields: &mut Fields<'_>, name: &str) -> Option<u32> {
+    fields.integer(name, 1..=MAX_PARTICIPANTS.into()).and_then(|number| u32::try_from(number).ok())
+}
+
+/// Reads the permissions that `attendee_permissions` grants or denies.
+pub(crate) fn read_permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
+    fields
+        .protective(Protective::switches("attendee_permissions"), |fields, name| fields.object(name, permissions))
+        .unwrap_or_default()
 }
 
 pub(crate) fn read_private_chat(fields: &mut Fields<'_>) -> Option<PrivateChat> {
@@ -349,27 +355,16 @@ fn features(fields: &mut Fields<'_>, current: Features) -> Features {
 fn permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
     fields.about("share_screen", "Attendees can share their screens.");
     fields.about("chat", "Attendees can write chat messages.");
-    fields.about("unmute", "Attendees can unmute themselves. Otherwise a host must ask them to unmute.");
-    fields.about("rename", "Attendees can change their own names.");
+    fields.about("unmute", "Attendees can unmute themselves. Otherwise only when asked to, or in a breakout room.");
+    fields.about("rename", "Attendees can change their own names. Otherwise users join under their account's name.");
     fields.about("react", "Attendees can send reactions.");
     fields.about("share_files", "Attendees can send files in the chat.");
     fields.about("draw", "Attendees can draw on whiteboards and shared screens.");
-    let read = |permission: Permission| Some((permission, read_switch(fields, permission_name(permission))?));
+    fields.about("camera", "Attendees can turn on their cameras. Otherwise a host must ask them to.");
+    fields.about("join_unmuted", "Attendees can join with their microphones on. Otherwise they are muted on entry.");
+    fields.about("see_attendees", "Attendees see each other. Otherwise the meeting is a webinar.");
+    let read = |permission: Permission| Some((permission, read_switch(fields, permission.name())?));
     Permission::ALL.into_iter().filter_map(read).collect()
-}
-
-/// The name of a permission in the API.
-pub(crate) const fn permission_name(permission: Permission) -> &'static str {
-    match permission {
-        Permission::ShareScreen => "share_screen",
-        Permission::Chat => "chat",
-        Permission::Unmute => "unmute",
-        Permission::Rename => "rename",
-        Permission::React => "react",
-        Permission::ShareFiles => "share_files",
-        Permission::Draw => "draw",
-        Permission::Caption => "caption",
-    }
 }
 
 fn recording(fields: &mut Fields<'_>, current: &RecordingConfig) -> RecordingConfig {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::http::header::IF_NONE_MATCH;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use plenary_directory::model::{ChatHistory, Meeting, MeetingId, MeetingType, PrivateChat};
+use plenary_directory::model::{ChatHistory, Meeting, MeetingId, MeetingType, Permission, PrivateChat};
 use plenary_directory::state::{Command, FeatureRejection, MeetingPatch, OptionalField, Rejection};
 
 use super::draft::{CurrentValues, Draft};
@@ -359,6 +359,10 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
     ];
     // Setting a password revokes the link, which a new hash does automatically.
     let revokes_link = meeting.password_hash.is_some() && password_hash.as_ref() == Some(&meeting.password_hash);
+    // Forms send all permissions, and older nodes can't read the newer ones.
+    let is_needed = |(permission, is_granted): &(Permission, bool)| {
+        !is_granted || !Permission::SINCE_5.contains(permission) || meeting.denied.contains(permission)
+    };
     MeetingPatch {
         name: draft.name,
         description: draft.description,
@@ -379,7 +383,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         chat_history: draft.chat_history.filter(|history| *history != meeting.chat_history),
         recording_access: draft.recording_access.filter(|access| *access != meeting.recording_access),
         features: draft.features,
-        permissions: draft.permissions,
+        permissions: draft.permissions.into_iter().filter(is_needed).collect(),
         recording: draft.recording,
         recurrence: draft.recurrence.flatten(),
         removed: removed.into_iter().filter(|(is_removed, _)| *is_removed).map(|(_, field)| field).collect(),

@@ -2,8 +2,8 @@
 
 use plenary_calendar::rule::Rule;
 use plenary_directory::model::{
-    ChatHistory, Features, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId, Permission, PrivateChat,
-    RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
+    AttendeePermissions, ChatHistory, Features, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId,
+    Permission, PrivateChat, RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
 };
 use plenary_directory::state::{Attendance, State};
 use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState, PermissionName};
@@ -94,6 +94,9 @@ pub(crate) struct MeetingView {
     /// People can join without signing in.
     guests_allowed: bool,
     locked: bool,
+    /// Present, and `true`, for a visit to a personal room, which can't be reopened.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_personal: bool,
     recurrence: Option<RecurrenceView>,
     features: Features,
     attendee_permissions: AttendeePermissions,
@@ -130,9 +133,10 @@ impl MeetingView {
             require_host_approval: meeting.require_host_approval,
             guests_allowed: meeting.guests_allowed,
             locked: meeting.locked,
+            is_personal: meeting.is_personal,
             recurrence: meeting.recurrence.clone().map(RecurrenceView::new),
             features: meeting.features,
-            attendee_permissions: AttendeePermissions::new(meeting),
+            attendee_permissions: AttendeePermissions::denying(meeting.denied.iter().copied()),
             private_chat: unless_default(meeting.private_chat),
             chat_history: unless_default(meeting.chat_history),
             recording_config: meeting.recording.clone(),
@@ -187,33 +191,6 @@ impl MeetingMetadata {
         custom.remove(SERVER_META_KEY);
         let transport_options = TransportOptions { enable_udp: true, enable_tcp: true, prefer_udp: true };
         Self { custom, webrtc_config: RouterConfig { router_id: meeting.room, transport_options } }
-    }
-}
-
-/// The actions that attendees are allowed to perform.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct AttendeePermissions {
-    share_screen: bool,
-    chat: bool,
-    unmute: bool,
-    rename: bool,
-    react: bool,
-    share_files: bool,
-    draw: bool,
-}
-
-impl AttendeePermissions {
-    fn new(meeting: &Meeting) -> Self {
-        let allows = |permission| !meeting.denied.contains(&permission);
-        Self {
-            share_screen: allows(Permission::ShareScreen),
-            chat: allows(Permission::Chat),
-            unmute: allows(Permission::Unmute),
-            rename: allows(Permission::Rename),
-            react: allows(Permission::React),
-            share_files: allows(Permission::ShareFiles),
-            draw: allows(Permission::Draw),
-        }
     }
 }
 
@@ -381,17 +358,18 @@ pub(crate) fn settings_of(state: &State, meeting: &Meeting) -> MeetingSettings {
         locked: meeting.locked,
         waiting_room: meeting.waiting_room_enabled || meeting.require_host_approval,
         has_password: meeting.password_hash.is_some(),
-        private_chat_limited: meeting.private_chat == PrivateChat::Hosts,
+        private_chat_limited: meeting.private_chat == PrivateChat::Hosts || meeting.is_webinar(),
         chat_history_hidden: meeting.chat_history == ChatHistory::Hidden,
         denied: meeting.denied.iter().filter_map(|permission| denied_permission(*permission)).collect(),
         disabled: disabled.into_iter().filter(|(is_enabled, _)| !is_enabled).map(|(_, name)| name).collect(),
         live_captions: state.live_captions(meeting.id).map(|live| LiveCaptionsInfo { language: live.language.clone() }),
         policy: None,
+        max_participants: None,
     }
 }
 
 /// The signalling name of a permission that a meeting can deny to attendees.
-const fn denied_permission(permission: Permission) -> Option<PermissionName> {
+pub(crate) const fn denied_permission(permission: Permission) -> Option<PermissionName> {
     Some(match permission {
         Permission::ShareScreen => PermissionName::ShareScreen,
         Permission::Chat => PermissionName::Chat,
@@ -400,6 +378,9 @@ const fn denied_permission(permission: Permission) -> Option<PermissionName> {
         Permission::React => PermissionName::React,
         Permission::ShareFiles => PermissionName::ShareFiles,
         Permission::Draw => PermissionName::Draw,
+        Permission::Camera => PermissionName::Camera,
+        Permission::JoinUnmuted => PermissionName::JoinUnmuted,
+        Permission::SeeAttendees => PermissionName::SeeAttendees,
         // This permission has no meeting-wide setting: hosts grant it to individual participants.
         Permission::Caption => return None,
     })

@@ -4,11 +4,12 @@ mod admission;
 mod request;
 mod view;
 
+pub(super) use self::admission::check_second_device;
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
 use futures_util::future::OptionFuture;
 use plenary_directory::model::{
-    ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Role,
-    Timestamp, UserKind,
+    ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus,
+    Permission, Role, Timestamp, UserKind,
 };
 use plenary_directory::state::{Applied, Command, State};
 use uuid::Uuid;
@@ -16,11 +17,12 @@ use uuid::Uuid;
 use self::admission::{JoinDecision, check_join, check_join_in};
 use self::view::MeetingAccess;
 use super::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER};
+use super::refusals;
 use super::rejoin::Joiner;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::password_link::is_password_link;
-use crate::auth::{Grant, Owner, Rejoin, User, pseudonyms};
+use crate::auth::{Grant, Owner, User, pseudonyms};
 use crate::balance::join_queue::Lane;
 use crate::balance::load::{Placement, Reservation};
 use crate::client_address::ClientAddress;
@@ -89,6 +91,17 @@ fn name_of(user: &User) -> String {
     user.name.as_deref().unwrap_or_else(|| user.id.as_str()).chars().take(MAX_NAME_LENGTH).collect()
 }
 
+/// The name under which a user must join, because the meeting does not let them choose one. Guests have no such name,
+/// and are marked instead.
+pub(super) fn account_name(state: &State, meeting: &Meeting, user: &User) -> Option<String> {
+    if !meeting.denied.contains(&Permission::Rename) || state.cluster_version() < 5 || user.is_guest() {
+        return None;
+    }
+    let role = user.standing(state, meeting).role().unwrap_or(Role::Attendee);
+    let user = people::with_known_name(state, user.clone());
+    (user.name.is_some() && !meeting.permits(role, Permission::Rename)).then(|| name_of(&user))
+}
+
 impl RoomToken {
     fn new(app: &App, revision: u64, grant: Grant) -> Result<Self, Problem> {
         let now = app.services.clock.now();
@@ -101,13 +114,18 @@ impl RoomToken {
 impl JoinRequest {
     /// Joins the meeting if its rules allow it. The caller joins as the user or, with `separate`, as an extra
     /// participant.
-    pub(crate) async fn join(self, app: &App, id: MeetingId, user: Option<User>) -> Result<RoomToken, Problem> {
+    pub(crate) async fn join(mut self, app: &App, id: MeetingId, user: Option<User>) -> Result<RoomToken, Problem> {
         self.await_turn(app, id, user.as_ref()).await?;
         // Reserve capacity first, so that a full cluster responds immediately and does no other work.
         let reservation = self.reserve_capacity(app, id, user.as_ref())?;
         let user = self.resolve_user(app, id, user).await?;
-        let decision = check_join(app, id, user.as_ref(), &self).await?;
+        let mut decision = check_join(app, id, user.as_ref(), &self).await.inspect_err(|problem| {
+            if problem.code == Code::MeetingFull {
+                refusals::tell_hosts(app, id);
+            }
+        })?;
         let waits = decision.waits;
+        self.name = decision.account_name.take().unwrap_or(self.name);
         let joined = if self.audience {
             self.join_as_viewer(app, id, user.as_ref(), decision.password)?
         } else {
@@ -172,14 +190,14 @@ impl JoinRequest {
         if record.is_some_and(|record| record.session.is_some() || record.lost.is_some()) {
             return Ok(None);
         }
-        if let Some(node) = app.room_node(id).filter(|_| !self.separate) {
+        if let Some(node) = app.room_node(id).filter(|_| !self.is_encoder_or_player()) {
             return Ok(Some(app.services.loads.reserve(id, node)));
         }
         let node = match app.place(id) {
             Placement::Here => app.media().node().0,
             // Keep WHIP and WHEP clients on this node, because some of them don't follow redirects.
-            Placement::Better(_) if self.separate => app.media().node().0,
-            Placement::Elsewhere(_) if self.separate => return Err(node_full()),
+            Placement::Better(_) if self.is_encoder_or_player() => app.media().node().0,
+            Placement::Elsewhere(_) if self.is_encoder_or_player() => return Err(node_full()),
             Placement::Better(node) | Placement::Elsewhere(node) => node,
             Placement::Nowhere => return Err(cluster_full(app)),
         };
@@ -214,10 +232,8 @@ impl JoinRequest {
         // A user always maps to the same participant, so only guests need the idempotency key.
         let request = self.request.filter(|_| user.is_none());
         let (name, device) = (self.name.clone(), self.identified_device(app, id, user.as_ref()));
-        let command = match self.rejoin.filter(|_| user.is_none()) {
-            Some(Rejoin { participant, .. }) => {
-                Command::RejoinAsGuest { meeting: id, participant, name, device, waits }
-            }
+        let command = match self.earlier_record_without_user(app, id, user.as_ref()) {
+            Some(participant) => Command::RejoinAsGuest { meeting: id, participant, name, device, waits },
             None => Command::JoinMeeting {
                 meeting: id,
                 participant: ParticipantId::from_uuid(Uuid::now_v7()),
@@ -258,6 +274,18 @@ impl JoinRequest {
                 renewal: None,
             },
         )
+    }
+
+    /// The record to which a guest or a second device returns. A user's third device thus replaces the second.
+    fn earlier_record_without_user(&self, app: &App, id: MeetingId, user: Option<&User>) -> Option<ParticipantId> {
+        match user {
+            None => self.rejoin.as_ref().map(|rejoin| rejoin.participant),
+            Some(user) if self.is_second_device() => {
+                let state = app.directory().read_local();
+                state.second_device_of(state.meeting(id)?, &user.id).map(|record| record.id)
+            }
+            Some(_) => None,
+        }
     }
 
     /// Determines which user joins. A caller with no role in the meeting joins as the invitation link's recipient.

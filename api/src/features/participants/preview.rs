@@ -11,15 +11,17 @@
 
 use axum::http::HeaderMap;
 use plenary_calendar::occurrences::next_start;
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, ParticipantId, Timestamp};
+use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, ParticipantId, Permission, Role, Timestamp};
 use plenary_directory::state::{Standing, State};
-use plenary_protocol::ConsentName;
+use plenary_protocol::{ConsentName, PermissionName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::join::{account_name, check_second_device};
 use super::rejoin::{Joiner, is_back, standing_of_joiner};
 use crate::app::App;
 use crate::auth::{MeetingCode, User};
+use crate::features::meetings::view::denied_permission;
 use crate::features::recordings::summary::consent_name;
 use crate::http::access::find_state;
 use crate::http::caller::MeetingPath;
@@ -66,6 +68,12 @@ pub(crate) struct MeetingPreview {
     /// Present, and `true`, while the meeting is streamed. Only those who agree are in the stream.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     streaming: bool,
+    /// The attendee permissions that the caller would lack. With `see_attendees`, they join a webinar as an attendee.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    denied: Vec<PermissionName>,
+    /// Present if the caller can't choose a name, and joins under this one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    account_name: Option<String>,
     /// The planned start; for a series, that of the current or the next occurrence.
     start_time: Option<Timestamp>,
     end_time: Option<Timestamp>,
@@ -74,6 +82,7 @@ pub(crate) struct MeetingPreview {
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
+#[expect(clippy::struct_excessive_bools, reason = "the facts are independent of each other")]
 pub(crate) struct OwnParticipant {
     id: ParticipantId,
     name: String,
@@ -85,6 +94,12 @@ pub(crate) struct OwnParticipant {
     /// A host has removed the participant, so a page should not rejoin automatically.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     was_removed: bool,
+    /// The participant has a session, which a join would replace.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_connected: bool,
+    /// The caller can also join with `second_device`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    may_add_device: bool,
 }
 
 pub(super) async fn read(
@@ -106,7 +121,8 @@ pub(super) async fn read(
     let address = invitation.and_then(|token| app.tokens.verify_invited(token, id));
     let invitee = address.and_then(|address| User::invited_at(&state, meeting, &address));
     let by_link = invitee.as_ref().filter(|_| !own.belongs()).map(|guest| guest.standing(&state, meeting));
-    let mut visitor = Visitor::new(meeting, &joiner, &by_link.unwrap_or(own));
+    let standing = by_link.unwrap_or(own);
+    let mut visitor = Visitor::new(meeting, &joiner, &standing);
     if visitor.needs_password && invitation.is_some_and(|secret| app.tokens.passes_password(meeting, secret)) {
         (visitor.needs_password, visitor.sees_name) = (false, visitor.sees_time);
     }
@@ -127,6 +143,10 @@ pub(super) async fn read(
                 consent,
                 keeps_name: meeting.keeps_name_of(own),
                 was_removed: own.was_removed,
+                is_connected: own.session.is_some(),
+                may_add_device: own.session.is_some()
+                    && own.user.is_some()
+                    && check_second_device(&state, meeting, own).is_ok(),
             }
         }),
         code: app.codes.for_sharing(&state, meeting),
@@ -137,6 +157,8 @@ pub(super) async fn read(
         host_name: host_name(&state, meeting).filter(|_| visitor.sees_name),
         is_live: is_live && visitor.sees_time,
         streaming: state.stream(id).is_some() && visitor.sees_time,
+        denied: if visitor.sees_time { denied_to(&state, meeting, &standing) } else { Vec::new() },
+        account_name: joiner.user().and_then(|user| account_name(&state, meeting, user)).filter(|_| visitor.sees_time),
         start_time,
         end_time,
         last_ended_at: meeting.ended_at.filter(|_| visitor.sees_time),
@@ -177,6 +199,15 @@ impl Visitor {
         let is_host = standing.is_moderator();
         Self { is_host, needs_account, needs_password, sees_time, sees_name }
     }
+}
+
+fn denied_to(state: &State, meeting: &Meeting, standing: &Standing<'_>) -> Vec<PermissionName> {
+    let (role, own) = (standing.role().unwrap_or(Role::Attendee), standing.record().map(|record| record.id));
+    // The record can grant more than the role, such as on a webinar's stage.
+    let lacks = |permission: &Permission| {
+        !meeting.permits(role, *permission) && state.check_permission(meeting.id, own, *permission).is_err()
+    };
+    meeting.denied.iter().copied().filter(lacks).filter_map(denied_permission).collect()
 }
 
 fn host_name(state: &State, meeting: &Meeting) -> Option<String> {

@@ -76,7 +76,8 @@ impl Joiner {
     pub(crate) fn rejoin_token(&self, app: &App, state: &State, record: &Participant) -> Option<String> {
         // Issue no token after a removal: a join repeated with its `Idempotency-Key` succeeds even then.
         let is_removed = matches!(state.place_of(record), Place::Blocked | Place::Dismissed);
-        if is_removed || state.cluster_version() < SINCE_CLUSTER_VERSION {
+        // The token of a second device would lead to its user's own record.
+        if is_removed || record.device.is_second() || state.cluster_version() < SINCE_CLUSTER_VERSION {
             return None;
         }
         let user = match record.user.as_ref().and_then(|user| user.address()) {

@@ -6,10 +6,11 @@ use plenary_directory::model::{
     Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, Source, Timestamp,
 };
 use plenary_directory::state::{RosterEntry, State};
-use plenary_protocol::{Member, TrackInfo};
+use plenary_protocol::{Member, StageName, TrackInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::features::webinars::view::stage_name;
 use crate::http::participation::ParticipantRequest;
 use crate::ports::media::source_name;
 
@@ -35,6 +36,9 @@ pub(crate) struct ParticipantView {
     left_at: Option<Timestamp>,
     status: ParticipantState,
     media_status: MediaStatus,
+    /// Present while the participant is invited on a webinar's stage, or has accepted that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stage: Option<StageName>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -106,6 +110,7 @@ impl ParticipantView {
                 video: sends(Source::Camera),
                 screen_share: sends(Source::Screen),
             },
+            stage: one.stage.map(stage_name),
         }
     }
 
@@ -186,6 +191,8 @@ pub(crate) fn member_of(entry: &RosterEntry, is_unverified: impl Fn(ParticipantI
         guest: entry.is_guest,
         unverified: is_unverified(entry.participant),
         may_unmute: entry.may_unmute,
+        may_use_camera: entry.may_use_camera,
+        stage: entry.stage.map(stage_name),
         may_caption: entry.may_caption,
         breakout_room: entry.room.map(|room| room.to_string()),
         assigned_room: entry.assigned_room.map(|room| room.to_string()),

@@ -39,5 +39,6 @@ const fn description(right: Right) -> &'static str {
         Right::Stream => "stream meetings",
         Right::SearchUsers => "search for users",
         Right::EraseSelf => "erase your own data",
+        Right::RenameSelf => "change your name",
     }
 }

@@ -8,7 +8,8 @@ use plenary_directory::model::{
 
 use super::view::RetentionLimits;
 use crate::features::meetings::draft::{
-    GUESTS_ALLOWED, WAITING_ROOM, read_chat_history, read_private_chat, read_recording_access, read_switch,
+    GUESTS_ALLOWED, WAITING_ROOM, read_chat_history, read_limit, read_permissions, read_private_chat,
+    read_recording_access, read_switch,
 };
 use crate::http::fields::{Fields, Protective};
 use crate::input::{address, text};
@@ -64,7 +65,7 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     let names_account_right = given.any(|right| Right::OF_ACCOUNTS.contains(right));
     fields.about(
         "lists_account_rights",
-        "If false, everyone has `search_users` and `erase_self`. Default: true if a list has one of them.",
+        "If false, everyone has `search_users`, `erase_self` and `rename_self`. Default: true if a list has one of them.",
     );
     let policy = Policy {
         lists_account_rights: fields.boolean("lists_account_rights").unwrap_or(names_account_right),
@@ -90,7 +91,7 @@ fn check_shape(fields: &mut Fields<'_>) {
     if fields.has_only_unknown() || !fields.present("roles") && (fields.present("policy") || fields.present("preset")) {
         fields.add_error("body", "required", NO_POLICY);
     }
-    for name in LockableSetting::ALL.map(|setting| setting.name()) {
+    for name in LockableSetting::ALL.into_iter().map(LockableSetting::name).chain(["attendee_permissions"]) {
         if fields.present(name) {
             fields.add_error(
                 name,
@@ -151,6 +152,8 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
     fields.about("chat_history", "Whether newcomers get the earlier chat.");
     fields.about("recording_access", "What attendees may do with a recording that a host has not shared.");
     fields.about("recording_enabled", "Meetings can be recorded.");
+    fields.about("attendee_permissions", "The permissions of attendees. Omitted ones are granted.");
+    fields.about("max_participants", "The limit of participants. Locked, it is the highest that hosts can choose.");
     let open = MeetingDefaults::default();
     MeetingDefaults {
         waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean).unwrap_or(open.waiting_room_enabled),
@@ -159,6 +162,8 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
         chat_history: read_chat_history(fields).unwrap_or(open.chat_history),
         recording_access: read_recording_access(fields).unwrap_or(open.recording_access),
         recording_enabled: read_switch(fields, "recording_enabled").unwrap_or(open.recording_enabled),
+        attendee_permissions: open.attendee_permissions.changed(&read_permissions(fields)),
+        max_participants: fields.protective(Protective::always("max_participants"), read_limit),
     }
 }
 

@@ -69,9 +69,8 @@ impl RetentionLimits {
 
 impl PolicyDetails {
     pub(super) fn new(state: &State, tenant: &TenantId, retention_limits: RetentionLimits) -> Self {
-        // Cluster version 4 could not store a preset that limits these rights.
-        let lists_account_rights = state.cluster_version() >= 5;
-        let offered = |preset: Preset| Policy { lists_account_rights, ..preset.policy() }.explicit();
+        // Cluster version 4 could not store all rules of the presets.
+        let offered = if state.cluster_version() >= 5 { Preset::policy } else { Preset::policy_of_version_4 };
         let [open, school, confidential] = [Preset::Open, Preset::School, Preset::Confidential].map(offered);
         let policy = state.policy(tenant).unwrap_or(&open).clone().explicit();
         Self {
@@ -98,6 +97,7 @@ pub(crate) fn policy_of(state: &State, meeting: MeetingId, me: ParticipantId) ->
             .map(|right| right.name().to_owned())
             .collect(),
         locked: own.locked.iter().map(|setting| setting.name().to_owned()).collect(),
+        max_participants: policy.limits().max_participants,
         guests_cannot_host: !policy.allows(Some(GUEST_ROLE), Right::Host),
     })
 }

@@ -340,7 +340,9 @@ impl Export {
             }
             Kind::Files => {
                 let theirs = state.files(meeting).filter(|file| file.participant == id);
-                for file in theirs.filter(|file| is_own || state.is_file_visible_to(file, None, true)) {
+                for file in
+                    theirs.filter(|file| is_own || file.slide.is_some() || state.is_file_visible_to(file, None, true))
+                {
                     self.write_value(Some(Exported { meeting_id: meeting, record: SharedFile::new(&state, file) }));
                 }
             }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use plenary_calendar::zone::Zone;
+use plenary_directory::model::Right;
 use plenary_directory::state::{Command, ProfileCommand, ProfilePatch, State};
 
 use crate::app::App;
@@ -11,7 +12,7 @@ use crate::features::accounts::view::CurrentUser;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
-use crate::http::policy::role_of;
+use crate::http::policy::{check_right, role_of};
 use crate::http::problem::{Code, Problem};
 use crate::http::response::ApiResponse;
 
@@ -35,6 +36,9 @@ pub(super) async fn update(
     if patch.name.is_some() && app.directory().read_local().account(&user.tenant, &user.id).is_none() {
         let message = "your name comes from your identity provider: change it there";
         return Err(Problem::of_field(Code::ValidationFailed, "name", "read_only", message));
+    }
+    if patch.name.is_some() {
+        check_right(&app, &user, Right::RenameSelf)?;
     }
     let renamed = User { name: patch.name.clone().or_else(|| user.name.clone()), ..User::clone(&user) };
     let command = ProfileCommand::Update { tenant: user.tenant.clone(), user: user.id.clone(), patch: Arc::new(patch) };
@@ -65,7 +69,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
 }
 
 pub(super) fn read_patch(fields: &mut Fields<'_>) -> Option<ProfilePatch> {
-    fields.about("name", "The display name. Only users with an account on this cluster can change it.");
+    fields.about("name", "The display name. It can be changed with an account on this cluster and `rename_self`.");
     fields.about("language", "The language of the web client, such as `en`. Default: the browser's.");
     fields.about("timezone", "An IANA time zone, such as `Europe/Berlin`. Default: the browser's.");
     fields.about("browser_language", "The language that the user sees while `language` is `null`. Emails use it.");

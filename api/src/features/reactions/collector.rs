@@ -23,8 +23,8 @@ const MAX_PER_PARTICIPANT: usize = 3;
 /// The cluster version that [`Command::React`] needs.
 const SINCE_CLUSTER_VERSION: u8 = 2;
 
-/// Each participant's distinct reactions in one room, and whether the participant is a viewer. Viewers' ids are never
-/// shown to others.
+/// Each participant's distinct reactions in one room, and whether they are anonymous. The ids of viewers and of a
+/// webinar's audience are never shown to others.
 type Collected = BTreeMap<ParticipantId, (bool, BTreeSet<String>)>;
 
 /// The reactions that have not been sent yet.
@@ -53,8 +53,9 @@ impl Reactions {
             return Err(Rejection::NotSupportedYet);
         }
         state.check_permission(meeting, Some(participant).filter(|_| !is_viewer), Permission::React)?;
-        let room = state.participant(meeting, participant).and_then(|one| one.room);
-        self.add(meeting, room, participant, is_viewer, emoji);
+        let record = state.participant(meeting, participant);
+        let is_anonymous = is_viewer || record.is_some_and(|one| state.is_off_stage(one));
+        self.add(meeting, record.and_then(|one| one.room), participant, is_anonymous, emoji);
         Ok(())
     }
 
@@ -63,7 +64,7 @@ impl Reactions {
         meeting: MeetingId,
         room: Option<RoomId>,
         participant: ParticipantId,
-        is_viewer: bool,
+        is_anonymous: bool,
         emoji: String,
     ) {
         let mut collected = self.collected.lock();
@@ -71,7 +72,7 @@ impl Reactions {
             .entry((meeting, room))
             .or_default()
             .entry(participant)
-            .or_insert_with(|| (is_viewer, BTreeSet::new()));
+            .or_insert_with(|| (is_anonymous, BTreeSet::new()));
         if emojis.len() < MAX_PER_PARTICIPANT {
             emojis.insert(emoji);
         }
@@ -110,8 +111,8 @@ fn contributors(state: &State, meeting: MeetingId, collected: &Collected) -> Vec
 
 /// Summarises a batch: small batches list their senders, and large ones contain only counts.
 fn summarize(collected: &Collected) -> Vec<Reaction> {
-    let all = collected.iter().flat_map(|(participant, (is_viewer, emojis))| {
-        emojis.iter().map(move |emoji| (emoji.clone(), (!is_viewer).then_some(*participant)))
+    let all = collected.iter().flat_map(|(participant, (is_anonymous, emojis))| {
+        emojis.iter().map(move |emoji| (emoji.clone(), (!is_anonymous).then_some(*participant)))
     });
     if collected.values().map(|(_, emojis)| emojis.len()).sum::<usize>() <= MAX_NAMED {
         return all.map(|(emoji, participant)| Reaction { emoji, count: 1, participant }).collect();

@@ -36,7 +36,7 @@ pub(crate) struct RaisedHand {
 impl RaisedHandList {
     pub(super) fn new(state: &State, viewer: &Viewer) -> Self {
         let all = if viewer.periods.are_ongoing() { state.raised_hands(viewer.meeting) } else { Vec::new() };
-        let hands = all.into_iter().filter_map(|one| {
+        let hands = all.into_iter().filter(|one| viewer.is_shown(state, one)).filter_map(|one| {
             Some(RaisedHand {
                 participant_id: one.id,
                 name: one.name.clone(),

@@ -17,9 +17,9 @@ pub(crate) fn is_recorded(state: &State, meeting: MeetingId, room: Option<RoomId
     state.running_recordings_of(meeting).any(|one| one.status == RecordingStatus::Active && one.room == room)
 }
 
-/// Whether a participant must be asked for consent to be recorded.
+/// Whether a participant must be asked for consent to be recorded. A webinar's attendees are asked only on stage.
 pub(crate) fn needs_consent(state: &State, one: &Participant) -> bool {
-    state.needs_consent(one.meeting) && state.consent(one.meeting, one.id).is_none()
+    state.needs_consent(one.meeting) && state.consent(one.meeting, one.id).is_none() && !state.is_off_stage(one)
 }
 
 /// Whether a recording is from the latest occurrence of its meeting.

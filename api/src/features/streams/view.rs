@@ -31,8 +31,8 @@ pub(crate) fn stream_notice(state: &State, meeting: MeetingId, me: ParticipantId
     StreamNotice {
         stream: Some(Box::new(stream_info(state, stream, is_host))),
         consent,
-        // Viewers have no participant record, and no media.
-        consent_needed: consent.is_none() && state.participant(meeting, me).is_some(),
+        // Viewers have no participant record, and no media. A webinar's attendees are asked only on stage.
+        consent_needed: consent.is_none() && state.participant(meeting, me).is_some_and(|one| !state.is_off_stage(one)),
         consenting: state.consenting_to_stream(meeting).take(listed).map(|id| id.to_string()).collect(),
     }
 }

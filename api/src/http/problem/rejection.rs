@@ -106,6 +106,9 @@ impl From<Rejection> for Problem {
                 Code::Conflict,
                 format!("only {SPOTLIGHTS_MAX} participants can be spotlighted: remove another spotlight first"),
             ),
+            Rejection::NotInvitedToStage => {
+                Self::new(Code::Conflict, "no host has invited you on stage: raise your hand")
+            }
             Rejection::HandsDisabled => {
                 Self::new(Code::AccessDenied, "the `features` of the meeting do not allow raised hands")
                     .in_signalling(ErrorCode::AccessDenied)
@@ -137,8 +140,9 @@ impl From<Rejection> for Problem {
             Rejection::TooManyGuests { limit } => quotas::too_many_guests(limit),
             Rejection::MeetingEncrypted => Self::new(
                 Code::E2eeRequired,
-                "the server can't record an end-to-end encrypted meeting or recognise its speech: do without \
-                 recordings, `auto_record` and speech recognition, or use a meeting without `e2ee`",
+                "the server can't record an end-to-end encrypted meeting, recognise its speech or hide its attendees: \
+                 do without recordings, `auto_record` and speech recognition, and allow `see_attendees`, or use a \
+                 meeting without `e2ee`",
             ),
             Rejection::TooManyToEncrypt => Self::of_field(
                 Code::ValidationFailed,
@@ -183,6 +187,9 @@ const fn denial(permission: Permission) -> &'static str {
         Permission::React => "the hosts do not let attendees send reactions in this meeting",
         Permission::ShareFiles => "the hosts do not let attendees send files in this meeting",
         Permission::Draw => "the hosts do not let attendees draw in this meeting",
+        Permission::Camera => "the hosts do not let attendees turn on their cameras in this meeting",
+        Permission::JoinUnmuted => "the hosts do not let attendees join with their microphones on in this meeting",
+        Permission::SeeAttendees => "the hosts do not let attendees see each other in this meeting",
         Permission::Caption => "only hosts and the participants they have authorised can write captions",
     }
 }

@@ -94,7 +94,9 @@ where
                     let response = self.call_rest(request);
                     self.responses.push_back(response);
                 }
-                Output::Typing { active, to } if self.can_write() => self.notify(NoticeContent::Typing { active }, to),
+                Output::Typing { active, to } if self.shows_typing(to) => {
+                    self.notify(NoticeContent::Typing { active }, to)
+                }
                 Output::Typing { .. } => {}
                 Output::Data { id, topic, payload, to } => {
                     let sent = self.send_data(topic, payload, to);
@@ -192,12 +194,13 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         reactions.add_to(&state, meeting, participant, self.viewer.is_some(), emoji).map_err(rejected)
     }
 
-    /// Whether the participant may write in the chat.
-    fn can_write(&self) -> bool {
+    /// Whether the participant may write in the chat, and `to` may know of them before they have.
+    fn shows_typing(&self, to: Option<ParticipantId>) -> bool {
         let Some((meeting, participant, _)) = self.session.identity() else { return false };
         let state = self.app.directory().read_local();
         state.meeting(meeting).is_some_and(|record| record.features.chat_enabled)
             && state.check_permission(meeting, Some(participant), Permission::Chat).is_ok()
+            && state.may_notify(meeting, participant, to)
     }
 
     /// Sends a notice to the others in the meeting, or to one of them.
@@ -215,6 +218,10 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     fn send_keys(&mut self, messages: Arc<[KeyMessage]>) {
         let Some((meeting, from, _)) = self.session.identity() else { return };
         let state = self.app.directory().read_local();
+        // A webinar is never encrypted, and the messages would reveal their sender.
+        if state.is_webinar(meeting) {
+            return;
+        }
         let everyone = state.connected_count(meeting) + state.audience(meeting);
         let deliveries = messages.iter().map(|message| if message.to.is_some() { 1 } else { everyone }).sum();
         self.pace.charge(KEY_DELIVERY.saturating_mul(deliveries), now());

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use plenary_directory::model::{ParticipantId, WhiteboardId};
-use plenary_directory::state::WHITEBOARD_ELEMENTS_MAX;
+use plenary_directory::model::{ParticipantId, Permission, WhiteboardId};
+use plenary_directory::state::{Rejection, WHITEBOARD_ELEMENTS_MAX};
 use plenary_protocol::{DataMessage, ErrorCode, ProtocolError, Push};
 use serde_json::Value;
 
@@ -39,6 +39,9 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         to: Option<ParticipantId>,
     ) -> Result<(), ProtocolError> {
         let (Some((meeting, from, _)), now) = (self.session.identity(), now()) else { return Ok(()) };
+        if !self.app.directory().read_local().may_notify(meeting, from, to) {
+            return Err(rejected(Rejection::PermissionDenied { permission: Permission::SeeAttendees }));
+        }
         let paid_at = self.data_paid_at.max(now);
         if let Some(wait) = paid_at.checked_duration_since(now + DATA_BURST) {
             let wait = u64::try_from((wait + DATA_INTERVAL).as_millis()).ok();

@@ -10,7 +10,7 @@ use crate::features::captions::view::captions_push;
 use crate::features::meetings::view::meeting_state;
 use crate::features::participants::view::member_of;
 use crate::features::reactions::view::reactions_of;
-use crate::hub::SharedEvent;
+use crate::hub::{RosterView, SharedEvent};
 use crate::ports::media::source_name;
 use crate::signalling::activities::ChangedActivities;
 use crate::signalling::wire::lists_of;
@@ -51,6 +51,8 @@ impl Session {
                     if self.identity().is_some_and(|(_, me, _)| me == entry.participant) {
                         self.set_host(entry.role.can_moderate());
                         lists |= std::mem::replace(&mut self.room, entry.room) != entry.room;
+                        // A webinar asks for consent only on stage.
+                        lists |= self.roster.as_ref().is_some_and(RosterView::is_webinar);
                     }
                     session_end = session_end.or_else(|| self.session_end_of(event.revision, entry));
                     changes.push(RosterChange::Set { member: member_of(entry, |id| shared.is_unverified(id)) });
@@ -61,6 +63,7 @@ impl Session {
                 EventKind::ParticipantRemoved { participant, reason, .. } => {
                     changes.push(self.participant_left(revision, *participant, Some(reason), &mut session_end));
                 }
+                EventKind::ParticipantsInvited { .. } if self.is_restricted() => {}
                 EventKind::ParticipantsInvited { names, .. } => pushes.push(Push::Invited { names: names.clone() }),
                 EventKind::MessageSent { .. }
                 | EventKind::MessageChanged { .. }

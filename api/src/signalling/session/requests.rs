@@ -141,6 +141,7 @@ impl Session {
             }
             Request::CloseWhiteboard { whiteboard } => self.use_whiteboard(id, &whiteboard, WhiteboardRequest::Close),
             Request::Draw { whiteboard, elements } => self.draw(id, &whiteboard, elements),
+            Request::TurnSlide { whiteboard, page } => self.turn_slide(id, &whiteboard, page),
             Request::Leave => {
                 // Cancel any request to move, because a client that leaves will not continue on another node.
                 self.is_asked_to_move = false;
@@ -185,7 +186,7 @@ impl Session {
     }
 
     /// Proposes a command of this client. The reply to the request follows when it is decided.
-    fn propose(
+    pub(super) fn propose(
         &mut self,
         id: u64,
         awaits: Awaits,

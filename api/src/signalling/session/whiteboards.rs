@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use plenary_directory::model::{ParticipantId, WhiteboardId};
+use plenary_directory::state::{Command, WhiteboardCommand};
 use plenary_protocol::{ErrorCode, FieldError, ProtocolError, Reply};
 use serde_json::{Map, Value};
 
@@ -79,6 +80,16 @@ impl Session {
                 self.reply_now(id, Reply::Error(field_error(ErrorCode::InvalidField, &path, &code, message)));
             }
         }
+    }
+
+    pub(super) fn turn_slide(&mut self, id: u64, whiteboard: &str, page: u16) {
+        let Some(whiteboard) = input::id::<WhiteboardId>(whiteboard) else {
+            return self.reply_now(id, Reply::Error(whiteboard_not_found()));
+        };
+        self.propose(id, Awaits::Directory, |meeting, me, _| {
+            let (page, presenter) = (Some(page), Some(me));
+            Command::Whiteboard(WhiteboardCommand::ShowSlide { meeting, whiteboard, page, presenter, opens: false })
+        });
     }
 
     /// Handles the result of an [`Output::Data`] or [`Output::Whiteboard`], by the id of its request.

@@ -1,9 +1,9 @@
 //! Checks that a join brings what the person's standing asks for.
 
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, TenantId};
-use plenary_directory::state::{Rejection, Standing, State};
+use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Role, TenantId};
+use plenary_directory::state::{Place, Rejection, Standing, State};
 
-use super::JoinRequest;
+use super::{JoinRequest, account_name};
 use crate::app::App;
 use crate::auth::User;
 use crate::auth::password_link::is_password_link;
@@ -25,6 +25,8 @@ pub(super) struct JoinDecision {
     pub(super) email: Option<String>,
     /// The version of the password that a viewer has passed.
     pub(super) password: Option<u32>,
+    /// Replaces the name in the request.
+    pub(super) account_name: Option<String>,
 }
 
 /// Checks the rules of the meeting. The local state can lag behind, so most rejections are confirmed with a
@@ -65,13 +67,16 @@ pub(super) async fn check_join_in(
     if standing.is_blocked() {
         return Err(Rejection::ParticipantRemoved.into());
     }
+    if request.is_second_device() {
+        return decide_second_device(state, meeting, &standing, user);
+    }
     let is_known = request.is_vouched_for || is_back(&standing, request.rejoin.as_ref());
     if !is_known {
         check_credentials(&standing, user)?;
     }
     let skips_password = is_known || !standing.needs_password();
     // The password comes first, so that those without it learn nothing else.
-    let decision = decide(state, meeting, &standing, request);
+    let decision = decide(state, meeting, &standing, user, request);
     let has_link = request.invitation.as_ref().is_some_and(|secret| app.tokens.passes_password(meeting, secret));
     if let (Some(hash), false) = (&meeting.password_hash, skips_password || has_link) {
         let given = request.password.as_deref().filter(|given| !given.is_empty());
@@ -107,6 +112,7 @@ fn decide(
     state: &State,
     meeting: &Meeting,
     standing: &Standing<'_>,
+    user: Option<&User>,
     request: &JoinRequest,
 ) -> Result<JoinDecision, Problem> {
     if meeting.status == MeetingStatus::Ended {
@@ -129,7 +135,7 @@ fn decide(
     }
     if request.audience {
         standing.check_viewer(false, true)?;
-    } else if !waits && !has_capacity(state, meeting, standing.record()) {
+    } else if !waits && !has_capacity(state, meeting, standing, standing.record()) {
         return Err(Rejection::MeetingFull.into());
     }
     // An invitation replaces the password only while it lasts.
@@ -140,13 +146,54 @@ fn decide(
         tenant: meeting.tenant.clone(),
         email: standing.email().map(str::to_owned),
         password,
+        account_name: user.and_then(|user| account_name(state, meeting, user)),
     })
 }
 
-/// Whether another participant can connect. Participants with a session can always join again.
-fn has_capacity(state: &State, meeting: &Meeting, record: Option<&Participant>) -> bool {
-    let here = record.is_some_and(|participant| participant.session.is_some());
-    here || state.connected_count(meeting.id) < meeting.max_participants
+/// A second device needs neither password nor admission, because its user is in the call already.
+fn decide_second_device(
+    state: &State,
+    meeting: &Meeting,
+    standing: &Standing<'_>,
+    user: Option<&User>,
+) -> Result<JoinDecision, Problem> {
+    let refused = |message| Problem::of_field(Code::ValidationFailed, "second_device", "not_allowed", message);
+    let user = user.ok_or_else(|| refused("a second device needs a user: sign in, or leave out `second_device`"))?;
+    let earlier = state.second_device_of(meeting, &user.id);
+    let is_inside = |record: &Participant| state.place_of(record) == Place::Inside;
+    let own = standing.record().filter(|own| is_inside(own) || earlier.is_some_and(is_inside));
+    check_second_device(state, meeting, own.ok_or(Rejection::NotConnected)?).map_err(refused)?;
+    if !has_capacity(state, meeting, standing, earlier) {
+        return Err(Rejection::MeetingFull.into());
+    }
+    Ok(JoinDecision {
+        waits: false,
+        starts_meeting: false,
+        tenant: meeting.tenant.clone(),
+        email: None,
+        password: None,
+        account_name: account_name(state, meeting, user),
+    })
+}
+
+/// Whether the person with the record `own` can have a second device in this meeting. The error says why not.
+pub(crate) fn check_second_device(state: &State, meeting: &Meeting, own: &Participant) -> Result<(), &'static str> {
+    if state.cluster_version() < 5 {
+        Err("a second device needs cluster version 5: upgrade all nodes, or leave out `second_device`")
+    } else if meeting.is_webinar() && own.assigned_role() == Role::Attendee {
+        // The two would not see each other, so they could not agree on which has the sound.
+        Err("attendees of a webinar can't join with a second device: leave out `second_device`")
+    } else {
+        Ok(())
+    }
+}
+
+/// Whether the client that joins as `record` can connect. Participants with a session can always join again.
+fn has_capacity(state: &State, meeting: &Meeting, standing: &Standing<'_>, record: Option<&Participant>) -> bool {
+    // The standing also knows hosts who have no record yet.
+    state.has_seat(meeting, record)
+        || record.is_some_and(|participant| participant.session.is_some())
+        || state.cluster_version() >= 5 && standing.is_moderator()
 }
 
 fn password_error(given: bool, invitation: Option<&str>) -> Problem {

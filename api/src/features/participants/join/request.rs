@@ -19,7 +19,7 @@ pub(crate) struct JoinRequest {
     /// An application of the tenant has granted access to this meeting, so no password is needed.
     pub(crate) is_vouched_for: bool,
     pub(crate) device: Device,
-    /// Join as a separate participant in addition to the user's own, as WHIP and WHEP clients do.
+    /// Join as a separate participant in addition to the user's own: a WHIP or WHEP client, or a second device.
     pub(crate) separate: bool,
     /// Join as a viewer: counted, but not in the list of participants.
     pub(crate) audience: bool,
@@ -47,6 +47,11 @@ impl JoinRequest {
         fields.about("recording_consent", "An automated client's consent to be recorded. People are asked instead.");
         fields.about("streaming_consent", "An automated client's consent to be streamed. People are asked instead.");
         fields.about("invitation", "The text after `#invitation=` in an invitation link. It replaces the password.");
+        fields.about(
+            "second_device",
+            "Join in addition to the caller's connected client, which keeps its session. Needs a user. Can't vote or \
+             moderate.",
+        );
         let name = fields.text("participant_name", 1..=MAX_NAME_LENGTH).or(known_name);
         // Avoid `require`, because the OpenAPI document must show the name as optional for callers with a user token.
         if name.is_none() && !fields.has_error("participant_name") {
@@ -66,14 +71,20 @@ impl JoinRequest {
             }
         });
         let audience = fields.boolean("audience").unwrap_or(false);
+        let is_second = fields.boolean("second_device").unwrap_or(false);
+        if is_second && audience {
+            let message = "a viewer can't be a second device: leave out `second_device` or `audience`";
+            fields.add_error("second_device", "not_allowed", message);
+        }
+        let device = device.unwrap_or_default();
         let recording_consent = fields.boolean("recording_consent");
         let streaming_consent = fields.boolean("streaming_consent");
         let invitation = fields.text("invitation", 1..=2048).map(|text| invitation_token(&text).to_owned());
         name.map(|name| Self {
             name,
             password,
-            device: device.unwrap_or_default(),
-            separate: false,
+            device: if is_second { Device { platform: Device::SECOND.to_owned(), ..device } } else { device },
+            separate: is_second,
             audience,
             address: ClientAddress::default(),
             invitation,
@@ -83,5 +94,14 @@ impl JoinRequest {
             streaming_consent,
             is_vouched_for: false,
         })
+    }
+
+    pub(super) fn is_second_device(&self) -> bool {
+        self.separate && self.device.platform == Device::SECOND
+    }
+
+    /// Whether this is a WHIP or WHEP client.
+    pub(super) fn is_encoder_or_player(&self) -> bool {
+        self.separate && !self.is_second_device()
     }
 }

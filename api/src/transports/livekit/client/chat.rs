@@ -9,7 +9,7 @@ use livekit_protocol::DataPacket;
 use livekit_protocol::data_packet::Value;
 use livekit_protocol::data_stream::header::ContentHeader;
 use livekit_protocol::data_stream::{Chunk, CompressionType, Header, TextHeader, Trailer};
-use plenary_directory::model::{Packet, ParticipantId, Permission};
+use plenary_directory::model::{Packet, Participant, ParticipantId, Permission};
 use plenary_protocol::{ChatMessage, Request};
 use prost::Message;
 use serde_json::json;
@@ -106,7 +106,12 @@ impl Client {
     pub(super) fn tell_chat_message(&self, message: &ChatMessage) -> Result<(), End> {
         let state = self.app.directory().read_local();
         let sender = message.participant_id.parse().ok().and_then(|id| state.participant(self.entry.meeting, id));
-        if sender.is_some_and(|sender| sender.application_identity().is_some()) || message.message.is_empty() {
+        // A LiveKit client's own packets carry its messages, except from a webinar's audience.
+        let has_packets = |sender: &Participant| {
+            sender.application_identity().is_some()
+                && (sender.id == self.entry.participant || !state.is_off_stage(sender))
+        };
+        if sender.is_some_and(has_packets) || message.message.is_empty() {
             return Ok(());
         }
         // LiveKit's chat has no private messages, and a reply goes to everyone.

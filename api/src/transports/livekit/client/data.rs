@@ -110,7 +110,8 @@ impl Client {
         let packet = stamp(packet, &self.roster.own).filter(|_| self.roster.permissions().can_publish_data);
         let Some(packet) = packet else { return Ok(()) };
         let Some(to) = self.recipients(&packet) else { return Ok(()) };
-        if !self.read_chat(&packet, &to).await {
+        // The chat comes first, since a message is stored even if its packets are not passed on.
+        if !self.read_chat(&packet, &to).await || !self.may_notify(&to) {
             return Ok(());
         }
         let packet = Packet { is_reliable, bytes: packet.encode_to_vec() };
@@ -122,6 +123,13 @@ impl Client {
             }
         }
         Ok(())
+    }
+
+    /// Packets name their sender, whom a webinar may hide from the recipients.
+    fn may_notify(&self, to: &[ParticipantId]) -> bool {
+        let state = self.app.directory().read_local();
+        let may_notify = |to| state.may_notify(self.entry.meeting, self.entry.participant, to);
+        if to.is_empty() { may_notify(None) } else { to.iter().copied().map(Some).all(may_notify) }
     }
 
     /// The participants whom a packet names; empty if it is for everyone. `None` if none of them is in the call.

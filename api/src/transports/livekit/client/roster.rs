@@ -123,7 +123,9 @@ impl Client {
 
     fn read_peers(&mut self, state: &State, mut ids: BTreeSet<ParticipantId>) -> Vec<ParticipantInfo> {
         ids.remove(&self.entry.participant);
-        let peer = |id| (id, state.participant(self.entry.meeting, id).and_then(|record| self.roster.peer(record)));
+        let is_shown = |other: &&Participant| state.shows(Some(self.entry.participant), other);
+        let record = |id| state.participant(self.entry.meeting, id).filter(is_shown);
+        let peer = |id| (id, record(id).and_then(|record| self.roster.peer(record)));
         let peers: Vec<_> = ids.into_iter().map(peer).collect();
         self.subscriptions.is_stale = true;
         self.roster.read(peers, |id, sid| view::why_gone(state.participant(self.entry.meeting, id), sid))
