@@ -315,6 +315,8 @@ export interface MeetingSettings {
   live_captions?: LiveCaptionsInfo;
   /** Only hosts, co-hosts and people who have already been in the meeting can join. */
   locked: boolean;
+  /** The participant limit. Only hosts and co-hosts receive this. */
+  max_participants?: number;
   /** Present if the tenant has a policy. */
   policy?: PolicyInfo;
   /** The sender or the recipient of a private message must be a host or co-host: see `private_chat` in the REST API. */
@@ -352,6 +354,8 @@ export interface Member {
   may_caption?: boolean;
   /** A host has allowed this participant to unmute, even though `settings` forbids attendees to do so. */
   may_unmute?: boolean;
+  /** A host has allowed this participant to turn on their camera, even though `settings` forbids attendees to do so. */
+  may_use_camera?: boolean;
   /** The display name. */
   name: string;
   /** The participant has lost the connection and may return. */
@@ -360,6 +364,8 @@ export interface Member {
   role: string;
   /** When the participant was spotlighted, as an RFC 3339 time in UTC. Absent if they are not. Sort by this time and then by `id`, so that all clients show the same order. */
   spotlighted_at?: string;
+  /** Present while an attendee is invited on stage, or has accepted. */
+  stage?: StageName;
   /** The published tracks. */
   tracks: TrackInfo[];
   /** Show the participant as a guest: neither the organisation nor an application vouches for their name. Unlike `guest`, this includes users with a guest token, and excludes the WHIP and WHEP clients of other users. */
@@ -404,7 +410,10 @@ export type PermissionName =
   | 'rename'
   | 'react'
   | 'share_files'
-  | 'draw';
+  | 'draw'
+  | 'camera'
+  | 'join_unmuted'
+  | 'see_attendees';
 
 /** What the tenant's policy means for this participant: see `policy` in `GET /api/me`. */
 export interface PolicyInfo {
@@ -412,6 +421,8 @@ export interface PolicyInfo {
   guests_cannot_host?: boolean;
   /** The settings that hosts can't loosen, such as `private_chat`. */
   locked: string[];
+  /** The highest participant limit that hosts can set. Absent if the policy does not lock it. */
+  max_participants?: number;
   /** The participant's rights, such as `record`. Their role in the meeting must allow an action too. */
   rights: string[];
 }
@@ -535,6 +546,7 @@ export type Push =
   | (Waiting & { type: 'waiting' })
   | { message?: WaitingRoomMessage; more?: number; people: WaitingPerson[]; type: 'waiting_room' }
   | { people: WaitingPerson[]; type: 'blocked' }
+  | { max_participants: number; type: 'meeting_full' }
   | (MeetingSettings & { type: 'settings' })
   | { muted: boolean; source: SourceName; type: 'mute' }
   | { source: SourceName; type: 'mute_all' }
@@ -688,6 +700,7 @@ export type Request =
   | { known?: number[]; type: 'open_whiteboard'; whiteboard: string }
   | { type: 'close_whiteboard'; whiteboard: string }
   | { elements: object[]; type: 'draw'; whiteboard: string }
+  | { page: number; type: 'turn_slide'; whiteboard: string }
   | { type: 'leave' }
   | { type: 'ping' };
 
@@ -722,6 +735,30 @@ export type RosterChange =
   | { change: 'set'; member: Member }
   | { change: 'left'; id: string };
 
+/** A page of a deck. Its image is at `GET /api/meeting/:id/whiteboards/:whiteboard_id/slides/:page`. */
+export interface SlideInfo {
+  /** The height in whiteboard units. */
+  height: number;
+  /** The number of the page, counted from 1. */
+  page: number;
+  /** The text on the page, for screen readers. */
+  text: string;
+  /** The width in whiteboard units. */
+  width: number;
+}
+
+/** A deck of slides. The top of page n is at y = (n - 1) * 4000 on the whiteboard. */
+export interface SlidesInfo {
+  /** The current page, while the deck is shown. */
+  current?: SlideInfo;
+  /** The number of pages in the document; 0 until the first is added. */
+  pages: number;
+  /** The id of the participant who last showed the deck or turned a page. */
+  presenter?: string;
+  /** The number of pages that have been added. */
+  ready: number;
+}
+
 /** The track that a slot shows. */
 export interface SlotAnnouncement {
   /** A counter that increases with every announcement for this slot. */
@@ -742,6 +779,11 @@ export type SourceName =
   | 'camera'
   | 'screen'
   | 'screen_audio';
+
+/** How far an attendee has come on the way to the stage. */
+export type StageName =
+  | 'invited'
+  | 'accepted';
 
 /** A node that a client can move to. */
 export interface StandbyNode {
@@ -891,4 +933,6 @@ export interface WhiteboardInfo {
   room?: string;
   /** The whiteboard is being presented to everyone in the room. */
   shown?: boolean;
+  /** Present if the whiteboard is a deck of slides. */
+  slides?: SlidesInfo;
 }

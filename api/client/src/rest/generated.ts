@@ -1,5 +1,5 @@
 // Generated from /openapi.json by api/tests/client_types.rs. Do not edit.
-import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SourceName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
+import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PermissionName, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SlideInfo, SlidesInfo, SourceName, StageName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
 
 /** The `data` of each route's response. `{}` stands for a path parameter. */
 export interface Routes {
@@ -128,6 +128,9 @@ export interface Routes {
   "PATCH api/meeting/{}/participants/{}/role": RoleUpdate;
   "DELETE api/meeting/{}/participants/{}/spotlight": SpotlightList;
   "PUT api/meeting/{}/participants/{}/spotlight": SpotlightList;
+  "DELETE api/meeting/{}/participants/{}/stage": null;
+  "PUT api/meeting/{}/participants/{}/stage": null;
+  "PUT api/meeting/{}/participants/{}/stage-invitation": null;
   "POST api/meeting/{}/pause": MeetingStatusChange;
   "GET api/meeting/{}/polls": MeetingPolls & { next_cursor?: string };
   "POST api/meeting/{}/polls": PollInfo | null;
@@ -190,6 +193,8 @@ export interface Routes {
   "DELETE api/meeting/{}/whiteboards/{}": null;
   "GET api/meeting/{}/whiteboards/{}": Whiteboard;
   "PATCH api/meeting/{}/whiteboards/{}": Whiteboard | null;
+  "GET api/meeting/{}/whiteboards/{}/slides": SlideList;
+  "PUT api/meeting/{}/whiteboards/{}/slides/{}": Whiteboard | null;
   "GET api/nodes": NodeList;
   "GET api/nodes/relays": RelayList;
   "DELETE api/nodes/{}/drain": Node | null;
@@ -317,10 +322,16 @@ export interface AttendanceList {
 
 /** The actions that attendees are allowed to perform. */
 export interface AttendeePermissions {
+  /** Present, and `false`, only if attendees can't turn on their cameras. */
+  camera?: boolean;
   chat: boolean;
   draw: boolean;
+  /** Present, and `false`, only if attendees are muted when they join. */
+  join_unmuted?: boolean;
   react: boolean;
   rename: boolean;
+  /** Present, and `false`, only if attendees don't see each other, which makes the meeting a webinar. */
+  see_attendees?: boolean;
   share_files: boolean;
   share_screen: boolean;
   unmute: boolean;
@@ -995,6 +1006,8 @@ export interface InvitationLink {
 export interface InvitationPreview {
   email: string | null;
   expires_at: string;
+  /** Present, and `true`, if the account gets `name`, because its role lacks the right `rename_self`. */
+  keeps_name?: boolean;
   name: string | null;
 }
 
@@ -1198,7 +1211,7 @@ export interface LiveStatisticsReport {
 }
 
 /** A meeting setting that a policy can lock. */
-export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled';
+export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees';
 
 export type MediaKind = 'audio' | 'video';
 
@@ -1244,6 +1257,8 @@ export interface Meeting {
   is_active: boolean;
   /** Always false. */
   is_deleted: boolean;
+  /** Present, and `true`, for a visit to a personal room, which can't be reopened. */
+  is_personal?: boolean;
   locked: boolean;
   max_participants: number;
   meeting_description: string;
@@ -1322,9 +1337,13 @@ export interface MeetingConsents {
 
 /** The settings that a new meeting begins with. */
 export interface MeetingDefaults {
+  /** Absent while attendees may do everything. */
+  attendee_permissions?: AttendeePermissions;
   chat_history: ChatHistory;
   /** `true` applies only to meetings that a password or a waiting room protects. */
   guests_allowed: boolean;
+  /** The participant limit. Absent if the policy sets none. */
+  max_participants?: number;
   private_chat: PrivateChat;
   recording_access: RecordingAccess;
   recording_enabled: boolean;
@@ -1354,6 +1373,8 @@ export interface MeetingDetails {
   is_active: boolean;
   /** Always false. */
   is_deleted: boolean;
+  /** Present, and `true`, for a visit to a personal room, which can't be reopened. */
+  is_personal?: boolean;
   live_stats: RatedMeetingActivity;
   locked: boolean;
   max_participants: number;
@@ -1391,8 +1412,12 @@ export interface MeetingPolls {
 }
 
 export interface MeetingPreview {
+  /** Present if the caller can't choose a name, and joins under this one. */
+  account_name?: string;
   /** The short code to pass on. For a visit to a personal room, it is the room's code. */
   code: string;
+  /** The attendee permissions that the caller would lack. With `see_attendees`, they join a webinar as an attendee. */
+  denied?: PermissionName[];
   /** The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have. */
   e2ee: boolean;
   end_time: string | null;
@@ -1595,8 +1620,12 @@ export interface OwnParticipant {
   /** The participant's consent to be recorded; `null` if they have not answered. */
   consent: ConsentName | null;
   id: string;
+  /** The participant has a session, which a join would replace. */
+  is_connected?: boolean;
   /** The participant may not rename themselves, so a join keeps `name`. */
   keeps_name?: boolean;
+  /** The caller can also join with `second_device`. */
+  may_add_device?: boolean;
   name: string;
   /** A host has removed the participant, so a page should not rejoin automatically. */
   was_removed?: boolean;
@@ -1628,6 +1657,8 @@ export interface Participant {
   /** Present for an encoder or a player: the user whose token it has joined with. */
   owner_id?: string;
   role: RoleName;
+  /** Present while the participant is invited on a webinar's stage, or has accepted that. */
+  stage?: StageName;
   status: ParticipantState;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
   unverified?: boolean;
@@ -1682,6 +1713,8 @@ export interface Participation {
   /** Present for an encoder or a player: the user whose token it has joined with. */
   owner_id?: string;
   role: RoleName;
+  /** Present while the participant is invited on a webinar's stage, or has accepted that. */
+  stage?: StageName;
   status: ParticipantState;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
   unverified?: boolean;
@@ -1784,7 +1817,7 @@ export interface Policy {
   guests: Right[];
   /** The time without activity after which a sign-in expires. */
   idle_minutes: number | null;
-  /** Whether the lists of rights decide about `search_users` and `erase_self`. Otherwise, everyone has both. */
+  /** Whether the lists of rights decide about `search_users`, `erase_self` and `rename_self`. Otherwise, everyone has all three. */
   lists_account_rights?: boolean;
   /** The defaults that hosts can't loosen. */
   locked: LockableSetting[];
@@ -2355,8 +2388,8 @@ export interface Revocations {
   withdrawn_shares?: WithdrawnShare[];
 }
 
-/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. - `search_users`: Search the names and addresses of the tenant's users. Guests never can. - `erase_self`: Erase one's own account and data. */
-export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self';
+/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. - `search_users`: Search the names and addresses of the tenant's users. Guests never can. - `erase_self`: Erase one's own account and data. - `rename_self`: Change the name of one's own account. */
+export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self' | 'rename_self';
 
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
 
@@ -2536,6 +2569,10 @@ export interface SkippedRow {
   reason: SkipReason;
   /** The number of the row, as spreadsheet programs show it. */
   row: number;
+}
+
+export interface SlideList {
+  slides: SlideInfo[];
 }
 
 export interface SpeechRecognition {
@@ -3052,6 +3089,8 @@ export interface Whiteboard {
   room?: string;
   /** The whiteboard is being presented to everyone in the room. */
   shown?: boolean;
+  /** Present if the whiteboard is a deck of slides. */
+  slides?: SlidesInfo;
 }
 
 export interface WhiteboardList {
