@@ -4,6 +4,7 @@ pub(crate) mod layout;
 mod protocols;
 pub(crate) mod sample;
 mod scratch;
+pub(crate) mod svg;
 pub(crate) mod texts;
 pub(crate) mod trial;
 
