@@ -20,6 +20,7 @@ mod export;
 mod live;
 pub(crate) mod picture;
 pub(crate) mod routes;
+pub(crate) mod slides;
 mod stacking;
 mod store;
 pub mod timeline;

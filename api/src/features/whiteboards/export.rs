@@ -1,17 +1,18 @@
 //! Exports whiteboards as Excalidraw files and as SVG. Both formats embed the images and keep the editor's stacking
-//! order.
+//! order. A deck is exported one page at a time, with the drawings on that page.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::iter::once;
 use std::sync::Arc;
 
-use plenary_directory::model::{ElementId, FileId, StoredObject, WhiteboardId};
+use plenary_directory::model::{ElementId, FileId, FileInfo, SlideSize, StoredObject, WhiteboardId};
 use plenary_directory::state::State;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::picture::{self, Font, Resources};
+use super::picture::{self, Bounds, Font, Resources, bounds_of};
+use super::slides::Page;
 use super::stacking::DEFAULT_INDEX;
 use crate::auth::viewer::Viewer;
 use crate::http::assets;
@@ -33,6 +34,8 @@ pub(crate) struct Export {
     state: Arc<State>,
     id: WhiteboardId,
     name: String,
+    /// The element and the bounds of a deck's page, which lies below all other elements.
+    page: Option<(Arc<str>, Bounds)>,
     /// The element ids in stacking order, bottom first.
     elements: Vec<ElementId>,
     /// The images, keyed by the `fileId` that elements use to refer to them.
@@ -42,6 +45,13 @@ pub(crate) struct Export {
 struct Image {
     media_type: &'static str,
     object: StoredObject,
+}
+
+impl Image {
+    fn new(file: &FileInfo, object: &StoredObject) -> Option<Self> {
+        let media_type = IMAGE_TYPES.into_iter().find(|known| *known == file.media_type)?;
+        Some(Self { media_type, object: object.clone() })
+    }
 }
 
 /// The fields that give an element's stacking position and image. Applications can put any JSON value in them.
@@ -54,9 +64,23 @@ struct References {
 
 impl Export {
     pub(crate) fn new(state: Arc<State>, viewer: &Viewer, id: WhiteboardId) -> Self {
+        Self::of_page(state, viewer, id, None)
+    }
+
+    /// Like [`Self::new`], for one page of a deck. The default is the page that was last shown, or else the first.
+    pub(crate) fn of_page(state: Arc<State>, viewer: &Viewer, id: WhiteboardId, number: Option<u16>) -> Self {
         let (mut order, mut images) = (Vec::new(), BTreeMap::new());
+        let page = state.whiteboard(viewer.meeting, id).and_then(|deck| {
+            let latest = deck.slides.as_ref()?.page.max(1);
+            Page::readable(&state, viewer, deck, number.unwrap_or(latest), SlideSize::Small)
+        });
+        images.extend(page.and_then(|page| Some((page.file.id.to_string(), Image::new(page.file, page.object)?))));
+        let page: Option<(Arc<str>, Bounds)> = page.map(|page| (page.element().to_string().into(), page.bounds()));
         for (element, stored) in state.elements(id) {
             let Some(json) = Element::from_stored(element, stored).and_then(|element| element.json) else { continue };
+            if page.as_ref().is_some_and(|(_, page)| bounds_of(&json).and_then(|own| own.within(*page)).is_none()) {
+                continue;
+            }
             let References { index, file_id } = serde_json::from_str(&json).unwrap_or_default();
             let index = index.as_str().filter(|index| !index.is_empty()).unwrap_or(DEFAULT_INDEX);
             order.push((index.to_owned(), element.clone()));
@@ -64,11 +88,19 @@ impl Export {
         }
         order.sort_unstable();
         let name = state.whiteboard(viewer.meeting, id).map(|one| one.name.clone()).unwrap_or_default();
-        Self { state, id, name, elements: order.into_iter().map(|(_, element)| element).collect(), images }
+        Self { state, id, name, page, elements: order.into_iter().map(|(_, element)| element).collect(), images }
+    }
+
+    /// The number of elements, including that of the page.
+    fn count(&self) -> usize {
+        self.elements.len() + usize::from(self.page.is_some())
     }
 
     /// The JSON of the element at a position in the stacking order.
     fn element(&self, place: usize) -> Option<Arc<str>> {
+        let Some(place) = place.checked_sub(usize::from(self.page.is_some())) else {
+            return self.page.as_ref().map(|(element, _)| Arc::clone(element));
+        };
         let id = self.elements.get(place)?;
         Element::from_stored(id, self.state.element(self.id, id)?)?.json
     }
@@ -83,7 +115,7 @@ impl Export {
             let start = format!(r#"{}"{id}":{{{fields},"dataURL":"data:{media_type};base64,"#, comma(place));
             [Part::from(start), Part::Base64(object), text("\"}")]
         });
-        let elements = (0..self.elements.len()).filter_map(move |place| self.element(place)).enumerate();
+        let elements = (0..self.count()).filter_map(move |place| self.element(place)).enumerate();
         let elements = elements.map(move |(place, json)| Part::from(format!("{}{json}", comma(place))));
         let start = text(r#"{"type":"excalidraw","version":2,"source":"Plenary","appState":{},"elements":["#);
         parts(once(start).chain(elements).chain([text(r#"],"files":{"#)]).chain(images).chain([text("}}")]))
@@ -95,7 +127,8 @@ impl Export {
         let (types, elements) = (Arc::clone(&board), Arc::clone(&board));
         let image_type = Box::new(move |id: &str| Some(types.images.get(id)?.media_type));
         let element = move |place| elements.element(place);
-        let drawn = picture::draw(&board.name, board.elements.len(), element, Resources { image_type, font_files });
+        let page = board.page.as_ref().map(|(_, bounds)| *bounds);
+        let drawn = picture::draw_page(&board.name, page, board.count(), element, Resources { image_type, font_files });
         parts(drawn.filter_map(move |part| match part {
             picture::Part::Text(text) => Some(Part::Text(text)),
             picture::Part::Image(id) => Some(Part::Base64(board.images.get(&id)?.object.clone())),
@@ -107,10 +140,8 @@ impl Export {
 /// embedded twice.
 fn image(state: &State, viewer: &Viewer, written: &str) -> Option<Image> {
     let id = written.parse::<FileId>().ok().filter(|id| id.to_string() == written)?;
-    let file = state.file(viewer.meeting, id)?;
-    let media_type = IMAGE_TYPES.into_iter().find(|known| *known == file.info.media_type)?;
-    let object = state.object(viewer.meeting, id)?.clone();
-    viewer.sees_file(state, file).then_some(Image { media_type, object })
+    let file = state.file(viewer.meeting, id).filter(|file| viewer.sees_file(state, file))?;
+    Image::new(&file.info, state.object(viewer.meeting, id)?)
 }
 
 /// A whiteboard font's WOFF 2 files, each with a subset of its glyphs.

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{ParticipantId, Whiteboard, WhiteboardId};
+use plenary_directory::model::{ParticipantId, SLIDES_MAX, SlideSize, Whiteboard, WhiteboardId};
 use plenary_directory::state::{Command, State, WhiteboardCommand, WhiteboardRejection};
 use uuid::Uuid;
 
+use super::slides::may_present;
+use super::slides::routes::{find_page, read_number};
 use super::view::{WhiteboardList, WhiteboardView, whiteboard_info};
 use crate::auth::Action;
 use crate::auth::viewer::Viewer;
@@ -37,6 +39,15 @@ enum Format {
     Svg,
 }
 
+/// A request for a new whiteboard.
+struct NewWhiteboard {
+    name: Option<String>,
+    is_shown: bool,
+    /// The participant whose shared screen it annotates.
+    annotates: Option<ParticipantId>,
+    has_slides: bool,
+}
+
 pub(crate) fn endpoints() -> [Endpoint; 6] {
     const WHITEBOARDS: &str = "/api/meeting/{meeting_id}/whiteboards";
     const WHITEBOARD: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}";
@@ -51,23 +62,24 @@ pub(crate) fn endpoints() -> [Endpoint; 6] {
             "Everyone who may draw can create whiteboards. To draw, use the `open_whiteboard` and `draw` \
                 requests on `/ws`. With `annotates`, the whiteboard overlays a participant's shared screen, and is \
                 deleted when they stop sharing. Each screen has at most one such whiteboard; if it already exists, \
-                the response returns it.",
+                the response returns it. With `slides`, it shows the pages that are then added to it, and needs the \
+                permission to share a screen instead.",
         ),
         Endpoint::get(WHITEBOARD, "Get a whiteboard", take_part, read),
         Endpoint::patch(WHITEBOARD, "Rename or show a whiteboard", take_part, update).body(read_patch).description(
             "Everyone who may draw can show and hide whiteboards. Hosts, co-hosts and the person who created it \
-                can rename it.",
+                can rename it. Slides are shown and turned only by hosts, presenters and the person who added them.",
         ),
         Endpoint::delete(WHITEBOARD, "Delete a whiteboard", take_part, delete).description(
             "Hosts and co-hosts can delete any whiteboard. Other participants can delete the whiteboards that \
                 they created, and annotations on their own screen.",
         ),
         Endpoint::get(EXPORT, "Export a whiteboard as a file", take_part, export)
-            .query(read_format)
+            .query(read_export)
             .media_types(&[MEDIA_TYPE, PICTURE_TYPE])
             .description(
                 "Returns an Excalidraw file or an SVG image, each with the whiteboard's images embedded. \
-                    Changes from the last second can be missing.",
+                    Changes from the last second can be missing. Slides are exported one page at a time.",
             ),
     ]
 }
@@ -84,8 +96,8 @@ async fn list(
     let is_in_time = |one: &&Whiteboard| {
         time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
     };
-    let whiteboards =
-        state.whiteboards(request.id).filter(is_visible).filter(is_in_time).map(whiteboard_info).collect();
+    let listed = state.whiteboards(request.id).filter(is_visible).filter(is_in_time);
+    let whiteboards = listed.map(|one| whiteboard_info(&state, one)).collect();
     Ok(ApiResponse::new(state.revision(), WhiteboardList { whiteboards }))
 }
 
@@ -102,7 +114,7 @@ async fn create(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<Option<WhiteboardView>>>, Problem> {
-    let (name, is_shown, annotates) = body.read(read_new)?;
+    let NewWhiteboard { name, is_shown, annotates, has_slides } = body.read(read_new)?;
     let state = request.check(Action::TakePart).await?;
     let me = request.participant(&state);
     // Require a participant record, except from hosts, who can prepare whiteboards without ever having joined.
@@ -111,14 +123,11 @@ async fn create(
     }
     let (meeting, whiteboard) = (request.id, WhiteboardId::from_uuid(Uuid::now_v7()));
     let name = if annotates.is_some() { "" } else { name.as_deref().unwrap_or(DEFAULT_NAME) };
-    let command = WhiteboardCommand::Create {
-        meeting,
-        whiteboard,
-        name: name.into(),
-        creator: me.map(|me| me.id),
-        annotates,
-        is_shown,
-        room: me.and_then(|me| me.room),
+    let (name, creator, room) = (name.into(), me.map(|me| me.id), me.and_then(|me| me.room));
+    let command = if has_slides {
+        WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator, room }
+    } else {
+        WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room }
     };
     let revision = propose(&request, command).await?;
     let state = request.app.directory().read_local();
@@ -133,21 +142,39 @@ async fn update(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<ApiResponse<Option<WhiteboardView>>, Problem> {
-    let (name, is_shown) = body.read_update(read_patch)?;
+    let (name, is_shown, page) = body.read_update(read_patch)?;
     let (state, id) = state_with(&request, id).await?;
     let meeting = request.id;
     let me = request.participant(&state);
-    let is_host = request.viewer(&state).is_host;
+    let viewer = request.viewer(&state);
     let whiteboard = find(&request, &state, Some(id))?;
     if name.is_some() {
-        check_owner(&state, whiteboard, &request.viewer(&state))?;
+        check_owner(&state, whiteboard, &viewer)?;
     }
-    if !is_host {
+    let opens = is_shown == Some(true);
+    let shows_slide = whiteboard.slides.is_some() && (opens || page.is_some());
+    if whiteboard.slides.is_some() {
+        // An acting host can take slides off the stage, but may not reveal their pages.
+        if !may_present(&state, &viewer, whiteboard) && (shows_slide || !viewer.is_stand_in(&state)) {
+            return Err(WhiteboardRejection::NotPresenter.into());
+        }
+    } else if page.is_some() {
+        return Err(WhiteboardRejection::NotSlides.into());
+    } else if !viewer.is_host {
         state.check_drawing(meeting, me.ok_or_else(|| request.not_connected())?.id)?;
     }
     let (name, room) = (name.map(Into::into), me.and_then(|me| me.room));
-    let command = WhiteboardCommand::Update { meeting, whiteboard: id, name, is_shown, room };
-    let revision = propose(&request, command).await?;
+    let revision = if shows_slide {
+        if name.is_some() {
+            let rename = WhiteboardCommand::Update { meeting, whiteboard: id, name, is_shown: None, room };
+            let context = request.requester.audit_context_of_part(1);
+            request.app.propose(context, Some(meeting), Command::Whiteboard(rename)).await?;
+        }
+        let presenter = viewer.participant;
+        propose(&request, WhiteboardCommand::ShowSlide { meeting, whiteboard: id, page, presenter, opens }).await?
+    } else {
+        propose(&request, WhiteboardCommand::Update { meeting, whiteboard: id, name, is_shown, room }).await?
+    };
     Ok(respond(&request, revision, id).with_message("Whiteboard updated"))
 }
 
@@ -180,7 +207,7 @@ async fn state_with(
 }
 
 /// Finds a whiteboard that the caller may see. Hidden whiteboards cause the same error as nonexistent ones.
-fn find<'s>(
+pub(super) fn find<'s>(
     request: &ParticipantRequest,
     state: &'s State,
     id: Option<WhiteboardId>,
@@ -204,13 +231,17 @@ fn check_owner(state: &State, whiteboard: &Whiteboard, viewer: &Viewer) -> Resul
 }
 
 /// Proposes a command, and returns its revision.
-async fn propose(request: &ParticipantRequest, command: WhiteboardCommand) -> Result<u64, Problem> {
+pub(super) async fn propose(request: &ParticipantRequest, command: WhiteboardCommand) -> Result<u64, Problem> {
     let context = request.requester.audit_context();
     Ok(request.app.propose(context, Some(request.id), Command::Whiteboard(command)).await?.revision)
 }
 
 /// Responds with the whiteboard's current state, or `null` if it was deleted in the meantime.
-fn respond(request: &ParticipantRequest, revision: u64, id: WhiteboardId) -> ApiResponse<Option<WhiteboardView>> {
+pub(super) fn respond(
+    request: &ParticipantRequest,
+    revision: u64,
+    id: WhiteboardId,
+) -> ApiResponse<Option<WhiteboardView>> {
     let state = request.app.directory().read_local();
     ApiResponse::new(revision, state.whiteboard(request.id, id).map(|one| WhiteboardView::new(&state, one)))
 }
@@ -221,36 +252,57 @@ async fn export(
     consistency: Consistency,
     query: Parameters,
 ) -> Result<FileResponse, Problem> {
-    let format = parameters(query, read_format)?;
+    let (format, page) = parameters(query, read_export)?;
     let state = request.check_read(consistency, Action::TakePart).await?;
     let id = find(&request, &state, id)?.id;
+    if let Some(page) = page {
+        find_page(&request, &state, Some(id), page, SlideSize::Small)?;
+    }
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let (name, media_type, write): (_, _, fn(Export) -> _) = match format {
         Format::Excalidraw => ("whiteboard.excalidraw", MEDIA_TYPE, Export::into_file),
         Format::Svg => ("whiteboard.svg", PICTURE_TYPE, Export::into_picture),
     };
-    let body = streamed::export(&request.app, request.id, move || write(Export::new(state, &viewer, id))).await?;
+    let export = move || write(Export::of_page(state, &viewer, id, page));
+    let body = streamed::export(&request.app, request.id, export).await?;
     Ok(download(name, media_type, revision, body))
 }
 
-fn read_format(fields: &mut Fields<'_>) -> Option<Format> {
+/// Reads the format, and the page of a deck.
+fn read_export(fields: &mut Fields<'_>) -> Option<(Format, Option<u16>)> {
     fields.about("format", "`excalidraw` (default), or `svg` for an image.");
+    fields.about("page", "For slides: the page. Default: the one that was last shown, or else the first.");
     let formats = [("excalidraw", Format::Excalidraw), ("svg", Format::Svg)];
-    Some(fields.choice("format", &formats).unwrap_or(Format::Excalidraw))
+    Some((fields.choice("format", &formats).unwrap_or(Format::Excalidraw), read_number(fields, "page", SLIDES_MAX)))
 }
 
-/// Reads a new whiteboard's name, whether to show it immediately, and the participant whose shared screen it annotates.
-fn read_new(fields: &mut Fields<'_>) -> Option<(Option<String>, bool, Option<ParticipantId>)> {
+fn read_new(fields: &mut Fields<'_>) -> Option<NewWhiteboard> {
     fields.about("name", "The title. Default: `Whiteboard`.");
     fields.about("shown", "Show the whiteboard to everyone in the caller's room, replacing any other.");
     fields.about("annotates", "The `id` of the participant whose shared screen is annotated.");
-    let name = fields.text("name", 1..=MAX_NAME);
-    let is_shown = fields.boolean("shown").unwrap_or(false);
-    Some((name, is_shown, fields.id("annotates", "participant")))
+    fields.about("slides", "Create a whiteboard for slides. Attendees don't see it until it is shown.");
+    let new = NewWhiteboard {
+        name: fields.text("name", 1..=MAX_NAME),
+        is_shown: fields.boolean("shown").unwrap_or(false),
+        annotates: fields.id("annotates", "participant"),
+        has_slides: fields.boolean("slides").unwrap_or(false),
+    };
+    if new.has_slides && (new.is_shown || new.annotates.is_some()) {
+        let message = "`slides` can't be combined with `shown` or `annotates`: add a page first, and then show it";
+        fields.add_error("slides", "invalid", message);
+    }
+    Some(new)
 }
 
-fn read_patch(fields: &mut Fields<'_>) -> Option<(Option<String>, Option<bool>)> {
+/// Reads the new name, whether to show the whiteboard, and the page of a deck.
+fn read_patch(fields: &mut Fields<'_>) -> Option<(Option<String>, Option<bool>, Option<u16>)> {
     fields.about("name", "The new title.");
     fields.about("shown", "Show the whiteboard to everyone in the caller's room, or hide it.");
-    Some((fields.text("name", 1..=MAX_NAME), fields.boolean("shown")))
+    fields.about("page", "For slides: the page to turn to. Without `shown`, they must be shown already.");
+    let (name, is_shown) = (fields.text("name", 1..=MAX_NAME), fields.boolean("shown"));
+    let page = read_number(fields, "page", SLIDES_MAX);
+    if page.is_some() && is_shown == Some(false) {
+        fields.add_error("page", "invalid", "slides can't be turned and hidden at once: send either `page` or `shown`");
+    }
+    Some((name, is_shown, page))
 }

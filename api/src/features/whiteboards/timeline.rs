@@ -9,6 +9,7 @@
 
 mod follower;
 mod replay;
+mod streamed;
 mod view;
 
 use serde::{Deserialize, Serialize};
@@ -16,6 +17,7 @@ use serde_json::Value;
 
 pub use self::follower::{Changes, Follower, WantedImage};
 pub use self::replay::Replay;
+pub use self::streamed::StreamedSlide;
 use self::view::View;
 
 pub(crate) const MEDIA_TYPE: &str = "application/jsonl";

@@ -2,10 +2,11 @@
 
 use plenary_directory::model::{MeetingId, ParticipantId, Whiteboard};
 use plenary_directory::state::{State, WHITEBOARD_ELEMENTS_MAX};
-use plenary_protocol::WhiteboardInfo;
+use plenary_protocol::{SlideInfo, SlidesInfo, WhiteboardInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::slides::Page;
 use crate::auth::viewer::Viewer;
 
 /// Whether a connected participant may see a whiteboard.
@@ -17,11 +18,11 @@ pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: Par
 pub(crate) fn whiteboards_of(state: &State, meeting: MeetingId, me: ParticipantId) -> Vec<WhiteboardInfo> {
     let is_enabled = state.meeting(meeting).is_some_and(|record| record.features.whiteboard_enabled);
     let is_visible = |one: &&Whiteboard| is_enabled && is_visible_in_call(state, one, me);
-    state.whiteboards(meeting).filter(is_visible).map(whiteboard_info).collect()
+    state.whiteboards(meeting).filter(is_visible).map(|one| whiteboard_info(state, one)).collect()
 }
 
 /// A whiteboard as clients receive it.
-pub(crate) fn whiteboard_info(whiteboard: &Whiteboard) -> WhiteboardInfo {
+pub(crate) fn whiteboard_info(state: &State, whiteboard: &Whiteboard) -> WhiteboardInfo {
     WhiteboardInfo {
         id: whiteboard.id.to_string(),
         name: whiteboard.name.clone(),
@@ -30,12 +31,23 @@ pub(crate) fn whiteboard_info(whiteboard: &Whiteboard) -> WhiteboardInfo {
         shown: whiteboard.is_shown,
         room: whiteboard.room.map(|room| room.to_string()),
         annotates: whiteboard.annotates.map(|sharer| sharer.to_string()),
+        slides: whiteboard.slides.as_ref().map(|slides| SlidesInfo {
+            pages: slides.pages,
+            ready: slides.ready,
+            current: Page::current(state, whiteboard).map(Page::info),
+            presenter: slides.presenter.map(|presenter| presenter.to_string()),
+        }),
     }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct WhiteboardList {
     pub(crate) whiteboards: Vec<WhiteboardInfo>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct SlideList {
+    pub(crate) slides: Vec<SlideInfo>,
 }
 
 /// A whiteboard with its size.
@@ -52,6 +64,6 @@ pub(crate) struct WhiteboardView {
 impl WhiteboardView {
     pub(super) fn new(state: &State, whiteboard: &Whiteboard) -> Self {
         let elements = state.whiteboard_size(whiteboard.id).elements;
-        Self { info: whiteboard_info(whiteboard), elements, max_elements: WHITEBOARD_ELEMENTS_MAX }
+        Self { info: whiteboard_info(state, whiteboard), elements, max_elements: WHITEBOARD_ELEMENTS_MAX }
     }
 }

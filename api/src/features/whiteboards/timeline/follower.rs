@@ -16,6 +16,7 @@ use serde_json::Value;
 use super::{Change, Line, View};
 use crate::features::whiteboards::export::IMAGE_TYPES;
 use crate::features::whiteboards::picture::{Bounds, bounds_of};
+use crate::features::whiteboards::slides::Page;
 use crate::room_bus::Element;
 
 /// How many bytes can be recorded at once: a full whiteboard. Beyond this, changes wait, and an element that changes
@@ -54,15 +55,20 @@ pub struct WantedImage {
     whiteboard: WhiteboardId,
     file: FileId,
     media_type: String,
-    uploader: ParticipantId,
+    /// Whose content the image is: the person who uploaded it, or who presents it if it is a slide.
+    owner: ParticipantId,
+    is_slide: bool,
 }
 
 /// A whiteboard as the timeline has it.
 #[derive(Debug, Default)]
 struct Recorded {
     elements: BTreeMap<ElementId, RecordedElement>,
-    /// For each image that has been requested, the time of the next attempt; `u64::MAX` once it is recorded.
-    images: BTreeMap<FileId, u64>,
+    /// For each image that has been requested, the time of the next attempt; `u64::MAX` once it is recorded. A slide is
+    /// recorded for each of its presenters, because any of them may be erased.
+    images: BTreeMap<(FileId, ParticipantId), u64>,
+    /// The page of a deck, and its presenter.
+    slide: Option<(u16, ParticipantId)>,
     /// `None` until the first element is recorded.
     view: Option<View>,
 }
@@ -98,6 +104,15 @@ impl Follower {
     pub fn look(&mut self, state: &State, recording: &Recording, at_ms: u64) -> (Changes, Option<WantedImage>) {
         let mut changes = Changes::without_whiteboard(at_ms);
         let Some(id) = Self::shown(state, recording) else { return (changes, None) };
+        let deck = state.whiteboard(recording.meeting, id).filter(|one| one.slides.is_some());
+        let slide = deck.and_then(|deck| {
+            let presenter = deck.slides.as_ref()?.presenter.filter(|one| is_recorded(state, recording, *one))?;
+            Some((Page::current(state, deck)?, presenter))
+        });
+        // Like a shared screen, slides are recorded only while their presenter agrees.
+        if deck.is_some() && slide.is_none() {
+            return (changes, None);
+        }
         self.whiteboards.retain(|id, _| state.whiteboard(recording.meeting, *id).is_some());
         self.budget.drain(at_ms);
         let recorded = self.whiteboards.entry(id).or_default();
@@ -129,20 +144,31 @@ impl Follower {
                 recorded.draw(element, stored, people, &mut changes).into_iter().chain(changed).reduce(Bounds::with);
             self.budget.used += changes.lines[before..].iter().map(|(_, line)| line.len() as u64).sum::<u64>();
         }
-        recorded.move_view(changed, &mut changes);
+        match slide {
+            Some((page, presenter)) => recorded.turn_to(page, presenter, &mut changes),
+            None => recorded.move_view(changed, &mut changes),
+        }
         // The whiteboard takes the stage with its first recorded element. Until then, the speaker is more informative.
         changes.shown = recorded.view.map(|_| id);
-        let image = self.budget.has_room().then(|| recorded.next_image(state, recording, id, at_ms));
-        (changes, image.flatten())
+        // Slides neither wait for the budget nor use it up. The size of their deck limits them.
+        let of_slide = slide.and_then(|(page, presenter)| recorded.image_of(page, presenter, id, at_ms));
+        let image =
+            of_slide.or_else(|| self.budget.has_room().then(|| recorded.next_image(state, recording, id, at_ms))?);
+        if let Some(image) = &image {
+            recorded.images.insert((image.file, image.owner), at_ms + IMAGE_RETRY_MS);
+        }
+        (changes, image)
     }
 
     /// Adds the content of an image to the changes that it was returned with.
     pub fn add_image(&mut self, changes: &mut Changes, image: WantedImage, content: &[u8]) {
-        let WantedImage { whiteboard, file, media_type, uploader, .. } = image;
-        self.whiteboards.entry(whiteboard).or_default().images.insert(file, u64::MAX);
+        let WantedImage { whiteboard, file, media_type, owner, is_slide, .. } = image;
+        self.whiteboards.entry(whiteboard).or_default().images.insert((file, owner), u64::MAX);
         let data = BASE64_STANDARD.encode(content);
-        self.budget.used += data.len() as u64;
-        changes.push(vec![uploader], Change::Image { id: file.to_string(), media_type, data });
+        if !is_slide {
+            self.budget.used += data.len() as u64;
+        }
+        changes.push(vec![owner], Change::Image { id: file.to_string(), media_type, data });
     }
 }
 
@@ -177,26 +203,52 @@ impl Recorded {
         }
     }
 
+    fn turn_to(&mut self, page: Page<'_>, presenter: ParticipantId, changes: &mut Changes) {
+        if self.slide.replace((page.number, presenter)) != Some((page.number, presenter)) {
+            let view = *self.view.insert(View::of(page.bounds()));
+            changes.push(vec![presenter], Change::Draw { element: page.element() });
+            changes.push(Vec::new(), Change::View(view));
+        }
+    }
+
+    fn is_due(&self, file: FileId, owner: ParticipantId, now_ms: u64) -> bool {
+        self.images.get(&(file, owner)).is_none_or(|at_ms| *at_ms <= now_ms)
+    }
+
+    /// The image of a slide, unless it is recorded already.
+    fn image_of(&self, page: Page<'_>, owner: ParticipantId, deck: WhiteboardId, now_ms: u64) -> Option<WantedImage> {
+        self.is_due(page.file.id, owner, now_ms).then(|| WantedImage {
+            object: page.object.clone(),
+            whiteboard: deck,
+            file: page.file.id,
+            media_type: page.file.media_type.clone(),
+            owner,
+            is_slide: true,
+        })
+    }
+
     /// An image that a recorded element shows, and whose content is not recorded yet.
     fn next_image(
-        &mut self,
+        &self,
         state: &State,
         recording: &Recording,
         whiteboard: WhiteboardId,
         now_ms: u64,
     ) -> Option<WantedImage> {
-        let is_due = |file: &FileId| self.images.get(file).is_none_or(|at_ms| *at_ms <= now_ms);
-        let image = self.elements.values().filter_map(|one| one.image).filter(is_due).find_map(|id| {
-            // An element can name any file of the meeting, including one from a private message.
-            let file = state.file(recording.meeting, id).filter(|file| file.whiteboard == Some(whiteboard))?;
+        self.elements.values().filter_map(|one| one.image).find_map(|id| {
+            // An element can name any file of the meeting: one from a private message, or a slide that was not shown.
+            let file = state.file(recording.meeting, id);
+            let file = file.filter(|file| file.whiteboard == Some(whiteboard) && file.slide.is_none())?;
             let object = state.object(recording.meeting, id).filter(|object| object.size <= IMAGE_BYTES_MAX)?;
-            let (media_type, uploader) = (&file.info.media_type, file.participant);
-            (IMAGE_TYPES.contains(&media_type.as_str()) && is_recorded(state, recording, uploader)).then(|| {
-                WantedImage { object: object.clone(), whiteboard, file: id, media_type: media_type.clone(), uploader }
+            let (media_type, owner) = (&file.info.media_type, file.participant);
+            let is_wanted = self.is_due(id, owner, now_ms)
+                && IMAGE_TYPES.contains(&media_type.as_str())
+                && is_recorded(state, recording, owner);
+            is_wanted.then(|| {
+                let (object, media_type) = (object.clone(), media_type.clone());
+                WantedImage { object, whiteboard, file: id, media_type, owner, is_slide: false }
             })
-        })?;
-        self.images.insert(image.file, now_ms + IMAGE_RETRY_MS);
-        Some(image)
+        })
     }
 }
 
@@ -241,7 +293,7 @@ impl Budget {
 }
 
 /// The author and the editors of an element. `None` if some of them are unknown.
-fn people_of(element: &WhiteboardElement) -> Option<Vec<ParticipantId>> {
+pub(super) fn people_of(element: &WhiteboardElement) -> Option<Vec<ParticipantId>> {
     let author = element.author.filter(|_| element.editors.len() < WhiteboardElement::EDITORS_MAX)?;
     Some(once(author).chain(element.editors.iter().copied()).collect())
 }

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
+use plenary_directory::model::{SLIDES_MAX, SlideSize};
+
 use super::{Change, Line, View};
 use crate::features::whiteboards::export::IMAGE_TYPES;
 use crate::features::whiteboards::picture::{Bounds, Part, Point, Resources, bounds_of, draw_page};
@@ -11,6 +13,9 @@ use crate::features::whiteboards::stacking::DEFAULT_INDEX;
 
 /// The maximum total size of the images in memory, in bytes of Base64. The oldest ones make room for new ones.
 const IMAGES_BYTES_MAX: usize = 64 << 20;
+
+// A timeline has a slide's image only once, so that must still be in memory when the slide is shown again.
+const _: () = assert!(SLIDES_MAX as u64 * SlideSize::Small.bytes_max() * 4 / 3 <= IMAGES_BYTES_MAX as u64);
 
 /// A whiteboard at a time of its timeline.
 pub struct Replay<R> {
@@ -66,7 +71,7 @@ impl<R: BufRead> Replay<R> {
         }
     }
 
-    fn apply(&mut self, change: Change) {
+    pub(super) fn apply(&mut self, change: Change) {
         match change {
             Change::Clear => self.elements.clear(),
             Change::Draw { element } => {

@@ -37,6 +37,11 @@ impl View {
         before.filter(stays).unwrap_or_else(|| Self::around(area.centre(), size))
     }
 
+    /// The view of exactly this area.
+    pub(super) fn of(area: Bounds) -> Self {
+        Self::around(area.centre(), area.size())
+    }
+
     fn around(centre: Point, size: Point) -> Self {
         let corner = centre - size * 0.5;
         Self { x: corner.x.round(), y: corner.y.round(), width: size.x.round(), height: size.y.round() }

@@ -1,0 +1,108 @@
+//! Slides: whiteboards that show one page of a document at a time (`api/adr/0030-slides.md`).
+//!
+//! The presenter's browser renders the document, and uploads each page as images. The pages are files and not elements,
+//! so nobody who draws can move them or learn of those that were not shown. People draw on a page at its place on the
+//! whiteboard, where the pages lie one below the other.
+
+pub(crate) mod cache;
+pub(crate) mod routes;
+mod upload;
+
+use axum::body::Bytes;
+use futures_util::TryStreamExt;
+use plenary_directory::model::{FileInfo, SLIDE_PITCH, Slide, SlideSize, StoredObject, Whiteboard, WhiteboardId};
+use plenary_directory::state::State;
+use plenary_protocol::SlideInfo;
+use serde_json::{Value, json};
+
+use super::picture::{Bounds, Point};
+use crate::auth::viewer::Viewer;
+use crate::ports::storage::{Storage, StorageError};
+
+/// The `index` of a page's element, which is below the indexes that the editor gives to new elements.
+const PAGE_INDEX: &str = "Zz";
+
+/// A page of a deck, with one of its images.
+#[derive(Clone, Copy)]
+pub(super) struct Page<'s> {
+    deck: WhiteboardId,
+    pub(super) number: u16,
+    slide: &'s Slide,
+    pub(super) file: &'s FileInfo,
+    pub(super) object: &'s StoredObject,
+}
+
+impl<'s> Page<'s> {
+    fn find(state: &'s State, deck: &'s Whiteboard, number: u16, size: SlideSize) -> Option<Self> {
+        let (file, slide, object) = state.slide(deck, number, size)?;
+        Some(Self { deck: deck.id, number, slide, file: &file.info, object })
+    }
+
+    /// The page that a deck shows to its room.
+    pub(super) fn current(state: &'s State, deck: &'s Whiteboard) -> Option<Self> {
+        let slides = deck.slides.as_ref().filter(|_| deck.is_shown)?;
+        Self::find(state, deck, slides.page, SlideSize::Small)
+    }
+
+    /// A page of a deck that the viewer sees. Only those who may present it can read a page before it was shown.
+    pub(super) fn readable(
+        state: &'s State,
+        viewer: &Viewer,
+        deck: &'s Whiteboard,
+        number: u16,
+        size: SlideSize,
+    ) -> Option<Self> {
+        let is_readable = deck.slides.as_ref()?.shown.contains(&number) || may_present(state, viewer, deck);
+        Self::find(state, deck, number, size).filter(|_| is_readable)
+    }
+
+    pub(super) fn info(self) -> SlideInfo {
+        let Slide { width, height, text } = self.slide.clone();
+        SlideInfo { page: self.number, width, height, text }
+    }
+
+    /// The page's place on the whiteboard.
+    pub(super) fn bounds(self) -> Bounds {
+        let min = Point::new(0.0, self.top().into());
+        Bounds { min, max: min + Point::new(self.slide.width.into(), self.slide.height.into()) }
+    }
+
+    /// The page as an image element, for exports and timelines.
+    pub(super) fn element(self) -> Value {
+        let Slide { width, height, text } = self.slide;
+        json!({
+            // All pages have the same id, so that each replaces the previous one in a timeline. It is too long for an
+            // `ElementId`, so that no drawing can replace it.
+            "id": format!("slide/{0}/{0}", self.deck),
+            "type": "image",
+            "x": 0,
+            "y": self.top(),
+            "width": width,
+            "height": height,
+            "fileId": self.file.id.to_string(),
+            "status": "saved",
+            "scale": [1, 1],
+            "index": PAGE_INDEX,
+            "locked": true,
+            "version": 1,
+            "versionNonce": 0,
+            "customData": {"page": self.number, "text": text},
+        })
+    }
+
+    fn top(self) -> u32 {
+        u32::from(self.number.saturating_sub(1)) * SLIDE_PITCH
+    }
+}
+
+/// Whether the viewer may add, read and show all pages of a deck. Hosts may even if they have never joined.
+pub(super) fn may_present(state: &State, viewer: &Viewer, deck: &Whiteboard) -> bool {
+    viewer.is_host || viewer.participant.is_some_and(|me| state.may_present(deck, me))
+}
+
+/// Reads a page's image into memory. The directory limits its size.
+pub(super) async fn read_image(storage: &dyn Storage, object: &StoredObject) -> Result<Bytes, StorageError> {
+    let content = storage.read(object.clone(), 0..object.size).await?;
+    let parts: Vec<Bytes> = content.try_collect().await.map_err(StorageError::Interrupted)?;
+    Ok(parts.concat().into())
+}

@@ -1,0 +1,128 @@
+//! `/api/meeting/:meeting_id/whiteboards/:whiteboard_id/slides`: the pages of a deck.
+
+use std::ops::Range;
+
+use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
+use axum::http::{HeaderValue, StatusCode};
+use futures_util::{StreamExt, stream};
+use plenary_directory::model::{SlideSize, StoredObject, WhiteboardId};
+use plenary_directory::state::{State, WhiteboardRejection};
+
+use super::cache::SlideCache;
+use super::{Page, upload};
+use crate::app::App;
+use crate::auth::Action;
+use crate::features::files::media_types::image_type;
+use crate::features::files::names;
+use crate::features::whiteboards::routes::find;
+use crate::features::whiteboards::view::SlideList;
+use crate::http::access::find_state;
+use crate::http::caller::IdInMeeting;
+use crate::http::content::ContentRequest;
+use crate::http::endpoint::{Access, Endpoint, LimitedAction};
+use crate::http::fields::Fields;
+use crate::http::file::POLICY;
+use crate::http::participation::ParticipantRequest;
+use crate::http::path::Path;
+use crate::http::problem::Problem;
+use crate::http::query::{Parameters, parameters};
+use crate::http::response::{ApiResponse, StoredFile};
+use crate::http::revision::Consistency;
+use crate::ports::storage::{Content, StorageError};
+
+const PAGE_DESCRIPTION: &str = "The number of the page, from 1.";
+
+pub(crate) fn endpoints() -> [Endpoint; 3] {
+    const SLIDES: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}/slides";
+    const SLIDE: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}/slides/{page}";
+    let take_part = Access::Member(Action::TakePart);
+    [
+        Endpoint::get(SLIDES, "List slides", take_part, list).description(
+            "Lists the pages of a whiteboard that was created with `slides`, each with its text. Hosts, presenters \
+                and the person who added the slides get all pages, and others only those that have been shown.",
+        ),
+        Endpoint::put(SLIDE, "Add a slide", take_part, upload::add)
+            .path_parameter("page", PAGE_DESCRIPTION)
+            .query(upload::read_query)
+            .takes_form(upload::form_schema())
+            .limited_as(LimitedAction::Slide)
+            .description(
+                "Hosts, presenters and the person who created the whiteboard add its pages, in order. Pages never \
+                    change, so sending one again has no effect.",
+            ),
+        Endpoint::get(SLIDE, "Get the image of a slide", take_part, image)
+            .path_parameter("page", PAGE_DESCRIPTION)
+            .query(read_size)
+            .limited_as(LimitedAction::Slide)
+            .description("For attendees, a page does not exist until it has been shown."),
+    ]
+}
+
+async fn list(
+    IdInMeeting(id): IdInMeeting<WhiteboardId>,
+    request: ParticipantRequest,
+    consistency: Consistency,
+) -> Result<ApiResponse<SlideList>, Problem> {
+    let state = request.check_read(consistency, Action::TakePart).await?;
+    let (deck, viewer) = (find(&request, &state, id)?, request.viewer(&state));
+    let ready = deck.slides.as_ref().ok_or(WhiteboardRejection::NotSlides)?.ready;
+    let pages = (1..=ready).filter_map(|number| Page::readable(&state, &viewer, deck, number, SlideSize::Small));
+    Ok(ApiResponse::new(state.revision(), SlideList { slides: pages.map(Page::info).collect() }))
+}
+
+async fn image(
+    IdInMeeting(id): IdInMeeting<WhiteboardId>,
+    request: ParticipantRequest,
+    Path((_, _, number)): Path<(String, String, String)>,
+    consistency: Consistency,
+    query: Parameters,
+    wanted: ContentRequest,
+) -> Result<StoredFile, Problem> {
+    let size = parameters(query, read_size)?;
+    let number = number.parse().map_err(|_| WhiteboardRejection::NoSuchPage)?;
+    let (app, found) = (&request.app, |state: &State| find_page(&request, state, id, number, size).map(drop));
+    // The client may have learnt of the turn from a node that is ahead of this one.
+    let state = find_state(app, consistency, found).await?;
+    let Page { file, object, .. } = find_page(&request, &state, id, number, size)?;
+    let (media_type, object) = (image_type(&file.media_type).unwrap_or("application/octet-stream"), object.clone());
+    drop(state);
+    let tag = names::hex(&object.sha256[..16]);
+    let mut response = wanted.respond(&tag, object.size, |range| read_range(app, &object, range)).await?;
+    if response.status() != StatusCode::RANGE_NOT_SATISFIABLE {
+        // Browsers may cache the image, but must revalidate each time, so that access is checked again.
+        let headers =
+            [(CONTENT_TYPE, media_type), (CONTENT_SECURITY_POLICY, POLICY), (CACHE_CONTROL, "private, no-cache")];
+        response.headers_mut().extend(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
+    }
+    Ok(StoredFile(response))
+}
+
+async fn read_range(app: &App, object: &StoredObject, range: Range<u64>) -> Result<Content, StorageError> {
+    let content = app.feature::<SlideCache>().read(&*app.services.storage, object).await?;
+    let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).unwrap_or(usize::MAX).min(content.len()));
+    Ok(stream::iter([Ok(content.slice(start..end))]).boxed())
+}
+
+/// Finds a page that the caller may read. Pages that were not shown cause the same error as nonexistent ones.
+pub(in crate::features::whiteboards) fn find_page<'s>(
+    request: &ParticipantRequest,
+    state: &'s State,
+    id: Option<WhiteboardId>,
+    number: u16,
+    size: SlideSize,
+) -> Result<Page<'s>, Problem> {
+    request.check_in(state, Action::TakePart)?;
+    let deck = find(request, state, id)?;
+    deck.slides.as_ref().ok_or(WhiteboardRejection::NotSlides)?;
+    Ok(Page::readable(state, &request.viewer(state), deck, number, size).ok_or(WhiteboardRejection::NoSuchPage)?)
+}
+
+fn read_size(fields: &mut Fields<'_>) -> Option<SlideSize> {
+    fields.about("size", "`small` (default), or `large` for screens with many pixels.");
+    Some(fields.choice("size", &[("small", SlideSize::Small), ("large", SlideSize::Large)]).unwrap_or(SlideSize::Small))
+}
+
+/// Reads a number from 1 to `max`.
+pub(in crate::features::whiteboards) fn read_number(fields: &mut Fields<'_>, name: &str, max: u16) -> Option<u16> {
+    fields.integer(name, 1..=max.into()).and_then(|number| number.try_into().ok())
+}
