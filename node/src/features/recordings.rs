@@ -24,7 +24,7 @@ mod finish;
 mod join;
 mod parts;
 #[cfg(test)]
-mod testing;
+pub(super) mod testing;
 mod whiteboard;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,6 +7,7 @@
 //! ```
 //!
 //! The encoder runs for as long as the stream stays on this node, and always gets the same format. Decoders come and go.
+//! [`slides`] have no track, so this node draws their picture.
 
 mod assign;
 mod cast;
@@ -18,6 +19,7 @@ mod peers;
 mod playlist;
 mod production;
 mod scene;
+mod slides;
 mod store;
 mod studio;
 mod supervise;
@@ -40,6 +42,7 @@ use futures_util::{FutureExt, StreamExt, TryFutureExt};
 use plenary_api::auth::SigningSecrets;
 use plenary_api::ports::encoders::Encoders;
 use plenary_api::ports::peers::Peers;
+use plenary_api::ports::storage::Storage;
 use plenary_api::room_bus::RoomBus;
 use plenary_api::settings::ReceiverRules;
 use plenary_directory::changes::Topic;
@@ -78,6 +81,7 @@ pub(crate) struct Streamer {
     pub(crate) clock: Clock,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) taps: Taps,
+    pub(crate) storage: Arc<dyn Storage>,
     pub(crate) room_bus: RoomBus,
     pub(crate) secrets: SigningSecrets,
     pub(crate) settings: Settings,

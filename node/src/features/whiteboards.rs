@@ -1,6 +1,9 @@
 //! Resynchronises whiteboards with a node that was unreachable: each side sends the changes that the other has missed.
 //! Other notices of the room bus are not resent, since they are only relevant when they happen.
 
+#[cfg(test)]
+pub(super) mod testing;
+
 use std::net::SocketAddr;
 use std::time::Duration;
 

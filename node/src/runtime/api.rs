@@ -73,8 +73,8 @@ impl Parts {
                 nodes: self.media.others().clone(),
                 measurements: self.peer_requests.quality.clone(),
             }),
+            encoders: self.start_streamer(tasks, &storage),
             storage: Arc::new(storage),
-            encoders: self.start_streamer(tasks),
         };
         let settings = settings(&self.config, defaults)?;
         tasks.spawn("identity providers", |cancelled| {

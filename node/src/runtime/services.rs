@@ -252,13 +252,14 @@ impl Parts {
     }
 
     /// Encodes the live streams that the directory assigns to this node.
-    pub(super) fn start_streamer(&self, tasks: &mut Tasks) -> Arc<Streamer> {
+    pub(super) fn start_streamer(&self, tasks: &mut Tasks, storage: &ObjectStorage) -> Arc<Streamer> {
         let streamer = Arc::new(Streamer {
             node: self.id(),
             directory: self.directory(),
             clock: self.raft.agreed_clock(),
             peers: self.peer_streams(StreamKind::Live),
             taps: Taps::new(self.workers.mailboxes()),
+            storage: Arc::new(storage.clone()),
             room_bus: self.peer_requests.room_bus.clone(),
             secrets: self.signing_secrets(),
             settings: streams::Settings::from_config(&self.config),

@@ -39,7 +39,7 @@ pub(super) const RECORDING: RecordingId = RecordingId::from_uuid(Uuid::from_u128
 
 /// Objects in memory.
 #[derive(Default)]
-pub(super) struct Memory {
+pub(crate) struct Memory {
     objects: Mutex<BTreeMap<ObjectId, Bytes>>,
     /// Objects that can't be read, because their nodes are offline.
     offline: Mutex<BTreeSet<ObjectId>>,
@@ -65,7 +65,7 @@ impl Memory {
         self.objects.lock().get(&object).expect("it is stored").clone()
     }
 
-    pub(super) fn set_offline(&self, objects: impl IntoIterator<Item = ObjectId>) {
+    pub(crate) fn set_offline(&self, objects: impl IntoIterator<Item = ObjectId>) {
         *self.offline.lock() = objects.into_iter().collect();
     }
 

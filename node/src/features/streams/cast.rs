@@ -44,31 +44,16 @@ impl Cast {
 
 #[cfg(test)]
 mod tests {
-    use plenary_directory::model::{ConsentSource, Device, ParticipantId, Role, SessionId};
-    use plenary_directory::state::{Command, StreamCommand};
-    use uuid::Uuid;
+    use plenary_directory::state::Command;
 
-    use super::super::tests::cluster::{Cluster, MEETING, NODES};
+    use super::super::tests::cluster::{Cluster, MEETING};
     use super::*;
-
-    async fn join_and_agree(cluster: &Cluster, number: u128, name: &str) -> ParticipantId {
-        let (meeting, id, node) = (MEETING, Uuid::from_u128(number), NODES[0]);
-        let (participant, session) = (ParticipantId::from_uuid(id), SessionId::from_uuid(id));
-        let (name, role, device) = (name.to_owned(), Role::Attendee, Device::default());
-        let (user, email, waits) = (None, None, false);
-        cluster.run(Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits }).await;
-        let node_epoch = cluster.state().node(node).unwrap().epoch;
-        cluster.run(Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 }).await;
-        let given_by = ConsentSource::Person;
-        cluster.run(Command::Stream(StreamCommand::Consent { meeting, participant, agrees: true, given_by })).await;
-        participant
-    }
 
     #[tokio::test]
     async fn the_end_has_nothing_from_after_the_stop_and_nobody_who_was_removed() {
         for may_return in [false, true] {
             let ((cluster, _folders), mut cast) = (Cluster::of_three(5).await, Cast::default());
-            let (ada, bob) = (join_and_agree(&cluster, 1, "Ada").await, join_and_agree(&cluster, 2, "Bob").await);
+            let (ada, bob) = (cluster.join_and_agree(1, "Ada").await, cluster.join_and_agree(2, "Bob").await);
             let task = Task::of(&cluster.stream());
             let mut shown = |until_ms: u64| {
                 let people = cast.update(&cluster.state(), task, until_ms + 400, until_ms);

@@ -9,6 +9,7 @@ use futures_util::FutureExt;
 use parking_lot::Mutex;
 use plenary_api::features::streams::CaptionFeed;
 use plenary_directory::state::{EncoderStatus, Stream, TargetStatus};
+use tokio::sync::watch;
 use tokio::task::coop::unconstrained;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
@@ -16,6 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::cast::Cast;
 use super::encoder::{self, Encoder, Flv};
 use super::files::CAPTIONS;
+use super::slides::SlidePicture;
 use super::studio::Studio;
 use super::supervise::Progress;
 use super::target::Target;
@@ -30,7 +32,7 @@ const DELAY: Duration = Duration::from_millis(500);
 
 /// How often consents, tracks, targets and captions are read from the directory.
 const FOLLOW_FRAMES: u64 = 3;
-const FOLLOW_INTERVAL: Duration = Duration::from_millis(100);
+pub(super) const FOLLOW_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long after its time a frame still waits for its decoders, and how long it waits in any case.
 const DECODING_MAX: Duration = Duration::from_millis(400);
@@ -60,15 +62,24 @@ impl Streamer {
             let _ = flv.forward(output).await;
             std::future::pending().await
         };
+        let (drawn, slide) = watch::channel(None);
         tokio::select! {
-            result = self.pace(task, tap, &workspace, encoder) => result?,
+            result = self.pace(task, tap, slide, &workspace, encoder) => result?,
+            result = self.draw_slides(task, drawn) => result?,
             result = self.publish(task, &workspace, &flv, &progress) => result?,
             never = forward => never,
         }
         Ok(scratch)
     }
 
-    async fn pace(&self, task: Task, mut tap: Tap, workspace: &Workspace, mut encoder: Encoder) -> anyhow::Result<()> {
+    async fn pace(
+        &self,
+        task: Task,
+        mut tap: Tap,
+        slide: watch::Receiver<Option<SlidePicture>>,
+        workspace: &Workspace,
+        mut encoder: Encoder,
+    ) -> anyhow::Result<()> {
         let start = Instant::now();
         let (mut studio, mut selected) = (Studio::new(workspace.clone(), start.into_std()), Vec::new());
         let mut cast = Cast::default();
@@ -78,6 +89,7 @@ impl Streamer {
             if frame.is_multiple_of(FOLLOW_FRAMES) {
                 let now_ms = u64::try_from(start.elapsed().as_millis())?;
                 let until_ms = (frame + FOLLOW_FRAMES) * 1_000 / FRAME_RATE;
+                studio.set_slide(slide.borrow().clone());
                 let tracks = studio.follow(cast.update(&self.directory.read_local(), task, now_ms, until_ms), time_ms);
                 if tracks != selected {
                     tap.select(tracks.clone());

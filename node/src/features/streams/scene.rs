@@ -1,6 +1,6 @@
 //! Decides who and what a stream shows.
 
-use plenary_directory::model::{DuplicateNames, MeetingId, MeetingStatus, Participant, ParticipantId, Source};
+use plenary_directory::model::{DuplicateNames, MeetingId, MeetingStatus, Participant, ParticipantId, Role, Source};
 use plenary_directory::state::State;
 
 use super::CANVAS;
@@ -20,6 +20,7 @@ pub(super) struct Person {
     pub(super) name: String,
     /// The sources that are not muted.
     pub(super) sources: Vec<Source>,
+    pub(super) is_attendee: bool,
     pub(super) is_spotlighted: bool,
 }
 
@@ -38,8 +39,18 @@ pub(super) struct Scene {
     speaker: Option<ParticipantId>,
     /// Who is louder than the active speaker, and since when.
     challenger: Option<(ParticipantId, u64)>,
-    /// In the order in which they were shared.
-    screens: Vec<(ParticipantId, Source)>,
+    /// Who presents slides.
+    presenter: Option<ParticipantId>,
+    /// In the order in which they began.
+    shares: Vec<(ParticipantId, Share)>,
+    shows_slides: bool,
+}
+
+/// What a person offers for the large area.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Share {
+    Screen(Source),
+    Slides,
 }
 
 /// The people in the main room who have consented. Nothing of anyone else is requested from the media workers.
@@ -58,10 +69,14 @@ pub(super) fn people(state: &State, meeting: MeetingId) -> Vec<Person> {
             id: one.id,
             name: format!("{mark}{}", one.name),
             sources,
+            is_attendee: one.role == Role::Attendee,
             is_spotlighted: one.spotlighted_at.is_some(),
         }
     };
-    state.connected(meeting).filter(|one| one.room.is_none() && state.may_stream(meeting, one.id)).map(person).collect()
+    // A consent outlasts a webinar's stage, and would leave the attendee's name in the picture.
+    let is_streamed =
+        |one: &&Participant| one.room.is_none() && state.may_stream(meeting, one.id) && !state.is_off_stage(one);
+    state.connected(meeting).filter(is_streamed).map(person).collect()
 }
 
 impl Person {
@@ -76,18 +91,42 @@ impl Person {
 }
 
 impl Scene {
-    /// The latest screen with the active speaker beside it, or else the active speaker alone.
+    /// Sets who presents slides, for the next update.
+    pub(super) const fn set_slides(&mut self, presenter: Option<ParticipantId>) {
+        self.presenter = presenter;
+    }
+
+    /// Whether the last update has left the large area to the slides.
+    pub(super) const fn shows_slides(&self) -> bool {
+        self.shows_slides
+    }
+
+    /// The latest screen or slides with the active speaker beside them, or else the active speaker alone.
     pub(super) fn update(&mut self, people: &[Person], power: impl Fn(&Person) -> f32, time_ms: u64) -> Vec<View> {
+        let share = self.latest_share(people);
+        self.shows_slides = matches!(share, Some((_, Share::Slides)));
         let Some(speaker) = self.speaker(people, power, time_ms) else { return Vec::new() };
-        let shared: Vec<_> = people.iter().filter_map(|one| Some((one.id, one.source(Source::Screen)?))).collect();
-        self.screens.retain(|screen| shared.contains(screen));
-        let new: Vec<_> = shared.into_iter().filter(|screen| !self.screens.contains(screen)).collect();
-        self.screens.extend(new);
         let (camera, (large, small)) = (speaker.source(Source::Camera), CANVAS.beside());
-        match self.screens.last().and_then(|(id, source)| Some((people.iter().find(|one| one.id == *id)?, *source))) {
-            Some((presenter, screen)) => vec![presenter.view(Some(screen), large), speaker.view(camera, small)],
+        match share {
+            Some((sharer, Share::Screen(screen))) => {
+                vec![sharer.view(Some(screen), large), speaker.view(camera, small)]
+            }
+            Some((_, Share::Slides)) => vec![speaker.view(camera, small)],
             None => vec![speaker.view(camera, CANVAS.whole())],
         }
+    }
+
+    fn latest_share<'p>(&mut self, people: &'p [Person]) -> Option<(&'p Person, Share)> {
+        let screens = people.iter().filter_map(|one| Some((one.id, Share::Screen(one.source(Source::Screen)?))));
+        let current: Vec<_> = screens.chain(self.presenter.map(|id| (id, Share::Slides))).collect();
+        self.shares.retain(|share| current.contains(share));
+        let new: Vec<_> = current.into_iter().filter(|share| !self.shares.contains(share)).collect();
+        self.shares.extend(new);
+        // With a spotlight, the hosts have chosen what the public sees, and other attendees can't replace it.
+        let has_spotlight = people.iter().any(|one| one.is_spotlighted);
+        let counts = |one: &&Person| !has_spotlight || one.is_spotlighted || !one.is_attendee;
+        let sharer = |id: ParticipantId| people.iter().find(|one| one.id == id).filter(counts);
+        self.shares.iter().rev().find_map(|(id, share)| Some((sharer(*id)?, *share)))
     }
 
     fn speaker<'p>(
@@ -120,6 +159,10 @@ impl Scene {
 
 #[cfg(test)]
 mod tests {
+    use plenary_directory::model::{Permission, StageStatus};
+    use plenary_directory::state::{Command, MeetingPatch};
+
+    use super::super::tests::cluster::{Cluster, MEETING};
     use super::super::tests::person;
     use super::*;
 
@@ -146,7 +189,43 @@ mod tests {
         let mut scene = Scene::default();
         assert_eq!(shown(&mut scene, &people, "Ada", 0), ["Bob", "Ada"]);
         people[0].sources.push(Source::Screen);
+        assert_eq!(shown(&mut scene, &people, "Ada", 50), ["Ada", "Ada"]);
         people[1].is_spotlighted = true;
-        assert_eq!(shown(&mut scene, &people, "Ada", 100), ["Ada", "Bob"]);
+        assert_eq!(shown(&mut scene, &people, "Ada", 100), ["Bob", "Bob"], "an attendee's screen needs the spotlight");
+        people[0].is_attendee = false;
+        assert_eq!(shown(&mut scene, &people, "Ada", 150), ["Ada", "Bob"]);
+    }
+
+    #[test]
+    fn slides_take_turns_with_screens_and_follow_the_same_rules() {
+        let mut people = [person(1, "Ada", &[]), person(2, "Bob", &[Source::Screen])];
+        let mut scene = Scene::default();
+        let mut shows_slides = |people: &[Person], presents: bool| {
+            scene.set_slides(presents.then_some(people[0].id));
+            let views = scene.update(people, |_| 0.0, 0);
+            let has_room = views.iter().all(|view| view.area == CANVAS.beside().1);
+            assert_eq!(scene.shows_slides(), has_room);
+            has_room
+        };
+        assert!(!shows_slides(&people, false));
+        assert!(shows_slides(&people, true));
+        people[0].sources.push(Source::Screen);
+        assert!(!shows_slides(&people, true), "a later screen comes first");
+        people[0].sources.clear();
+        assert!(shows_slides(&people, true));
+        people[1].is_spotlighted = true;
+        assert!(!shows_slides(&people, true), "an attendee's slides need the spotlight");
+    }
+
+    #[tokio::test]
+    async fn a_webinars_attendee_is_streamed_only_while_on_stage() {
+        let (cluster, _folders) = Cluster::of_three(5).await;
+        let (meeting, participant) = (MEETING, cluster.join_and_agree(1, "Ada").await);
+        let patch = MeetingPatch { permissions: [(Permission::SeeAttendees, false)].into(), ..MeetingPatch::default() };
+        cluster.run(Command::UpdateMeeting { meeting, patch: patch.into(), expected: None }).await;
+        for (stage, streamed) in [(Some(StageStatus::Invited), 0), (Some(StageStatus::Accepted), 1), (None, 0)] {
+            cluster.run(Command::SetStage { meeting, participant, stage }).await;
+            assert_eq!(people(&cluster.state(), meeting).len(), streamed, "{stage:?}");
+        }
     }
 }

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use super::CANVAS;
 use super::scene::{Person, Scene, View};
+use super::slides::SlidePicture;
 use super::tile::Tile;
 use super::workspace::Workspace;
 use crate::ffmpeg::layout::{Area, FRAME_RATE};
@@ -31,6 +32,7 @@ pub(super) struct Studio {
     shown: Vec<View>,
     wanted: Vec<View>,
     tiles: Vec<Tile>,
+    slide: Option<SlidePicture>,
     keyframes_at_ms: u64,
 }
 
@@ -46,8 +48,15 @@ impl Studio {
             shown: Vec::new(),
             wanted: Vec::new(),
             tiles: Vec::new(),
+            slide: None,
             keyframes_at_ms: 0,
         }
+    }
+
+    /// Sets the current slide. Call [`Self::follow`] next, which decides whether it is shown.
+    pub(super) fn set_slide(&mut self, slide: Option<SlidePicture>) {
+        self.scene.set_slides(slide.as_ref().map(|slide| slide.presenter));
+        self.slide = slide;
     }
 
     /// Drops everything of other people, and chooses the views. Returns the tracks that are needed.
@@ -113,8 +122,15 @@ impl Studio {
         }
         let picture = |view: &View| Some((view.area, self.tile(view)?.picture.clone()?));
         let ready: Option<Vec<_>> = self.wanted.iter().map(picture).collect();
-        let Some(pictures) = ready else { return compose(&Vec::from_iter(self.shown.iter().filter_map(picture))) };
-        self.shown.clone_from(&self.wanted);
+        let is_ready = ready.is_some();
+        let mut pictures = ready.unwrap_or_else(|| self.shown.iter().filter_map(picture).collect());
+        if is_ready {
+            self.shown.clone_from(&self.wanted);
+        }
+        let (large, small) = CANVAS.beside();
+        if self.scene.shows_slides() && pictures.iter().all(|(area, _)| *area == small) {
+            pictures.extend(self.slide.iter().map(|slide| (large, slide.picture.clone())));
+        }
         compose(&pictures)
     }
 

@@ -3,6 +3,7 @@
 mod assignments;
 pub(super) mod cluster;
 mod holders;
+mod slides;
 
 use std::ops::Range;
 use std::path::Path;
@@ -48,7 +49,7 @@ pub(super) fn playlist(epoch: u64, numbers: Range<u64>) -> Playlist {
 
 pub(super) fn person(number: u128, name: &str, sources: &[Source]) -> Person {
     let id = ParticipantId::from_uuid(Uuid::from_u128(number));
-    Person { id, name: name.to_owned(), sources: sources.to_vec(), is_spotlighted: false }
+    Person { id, name: name.to_owned(), sources: sources.to_vec(), is_attendee: true, is_spotlighted: false }
 }
 
 fn workspace() -> (Workspace, TempDir) {

@@ -14,7 +14,9 @@ use plenary_api::room_bus::RoomBus;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::local::Local;
-use plenary_directory::model::{MeetingId, NodeAddresses, NodeId, RoomId, Timestamp};
+use plenary_directory::model::{
+    ConsentSource, Device, MeetingId, NodeAddresses, NodeId, ParticipantId, Role, RoomId, SessionId, Timestamp,
+};
 use plenary_directory::state::{Command, NewMeeting, NewStream, State, Stream, StreamCommand, StreamId, WatchSecret};
 use tempfile::TempDir;
 use tokio_util::task::TaskTracker;
@@ -23,6 +25,7 @@ use uuid::Uuid;
 use super::super::{FileCache, Settings, Store, Streamer, Task};
 use super::STREAM;
 use crate::config::{Config, Streaming};
+use crate::features::recordings::testing::Memory;
 use crate::workers::tap::Taps;
 
 const ID: Uuid = Uuid::from_u128(1);
@@ -33,6 +36,7 @@ pub(crate) const LINK: u128 = u128::MAX;
 /// The first node is the leader, and has a stream with a watch link.
 pub(crate) struct Cluster {
     pub(crate) directory: Arc<Local>,
+    pub(crate) storage: Arc<Memory>,
     /// The nodes that answer nobody, although the directory has them as up.
     pub(crate) silent: Mutex<BTreeSet<NodeId>>,
     nodes: OnceLock<BTreeMap<NodeId, Arc<Streamer>>>,
@@ -54,7 +58,8 @@ impl Cluster {
     pub(crate) async fn new<const N: usize>(version: u8, configs: [Streaming; N]) -> (Arc<Self>, [TempDir; N]) {
         let (directory, silent) = (Arc::new(Local::new(Clock::system())), Mutex::default());
         directory.restore(Arc::new(State::default()));
-        let this = Arc::new(Self { directory, silent, nodes: OnceLock::new(), requests: TaskTracker::new() });
+        let storage = Arc::default();
+        let this = Arc::new(Self { directory, storage, silent, nodes: OnceLock::new(), requests: TaskTracker::new() });
         let at = SocketAddr::from((Ipv4Addr::LOCALHOST, 4600));
         let register = |node| {
             let addresses = NodeAddresses { http: at, control: at, media_link: at };
@@ -85,6 +90,7 @@ impl Cluster {
                 clock: Clock::system(),
                 peers: Arc::clone(&this) as _,
                 taps: Taps::new(&[]),
+                storage: Arc::clone(&this.storage) as _,
                 room_bus: RoomBus::default(),
                 secrets: SigningSecrets::new(&[0; 32]),
                 settings: Settings::from_config(&Config {
@@ -125,6 +131,19 @@ impl Cluster {
         let (meeting, node) = (MEETING, NODES[0]);
         let stream = NewStream { id, meeting, node, participant: None, targets: Vec::new(), link: None, quota: 1 };
         self.run(Command::Stream(StreamCommand::Start(Arc::new(stream)))).await;
+    }
+
+    pub(crate) async fn join_and_agree(&self, number: u128, name: &str) -> ParticipantId {
+        let (meeting, id, node) = (MEETING, Uuid::from_u128(number), NODES[0]);
+        let (participant, session) = (ParticipantId::from_uuid(id), SessionId::from_uuid(id));
+        let (name, role, device) = (name.to_owned(), Role::Attendee, Device::default());
+        let (user, email, waits) = (None, None, false);
+        self.run(Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits }).await;
+        let node_epoch = self.state().node(node).unwrap().epoch;
+        self.run(Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 }).await;
+        let given_by = ConsentSource::Person;
+        self.run(Command::Stream(StreamCommand::Consent { meeting, participant, agrees: true, given_by })).await;
+        participant
     }
 
     pub(crate) async fn assign(&self, node: NodeId) {

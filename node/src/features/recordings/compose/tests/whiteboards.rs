@@ -5,14 +5,15 @@ use std::pin::Pin;
 
 use futures_util::Stream;
 use plenary_api::features::whiteboards::timeline::Changes;
-use plenary_directory::model::{ConsentAnswer, ConsentSource, ElementVersion, FileInfo, WhiteboardId};
-use plenary_directory::state::{Command, ConsentCommand, DrawnElement, FileCommand, WhiteboardCommand};
+use plenary_directory::model::{ConsentAnswer, ConsentSource, FileInfo, SlideSize, WhiteboardId, slide_file};
+use plenary_directory::state::{Command, ConsentCommand, FileCommand, WhiteboardCommand};
 use plenary_recording::{PartIndex, Piece, WhiteboardWriter};
 use resvg::tiny_skia::{Color, Pixmap};
 use serde_json::{Value, json};
 
 use super::*;
 use crate::features::recordings::TICK;
+use crate::features::whiteboards::testing::{add_deck, drawn, show_slide};
 
 const BOARD: WhiteboardId = WhiteboardId::from_uuid(Uuid::from_u128(1));
 
@@ -59,6 +60,9 @@ impl<'w> Watch<'w> {
         });
         let describe = |line: Value| match line["type"].as_str().expect("a type") {
             "view" => None,
+            "draw" if line["element"]["customData"].is_object() => {
+                Some(line["element"]["customData"]["text"].as_str()?.to_owned())
+            }
             "draw" => Some(format!("{} {}", line["element"]["id"].as_str()?, line["element"]["version"])),
             "remove" => Some(format!("no {}", line["id"].as_str()?)),
             other => Some(other.to_owned()),
@@ -82,6 +86,21 @@ impl World {
         (world, epoch)
     }
 
+    /// A recorded meeting with a red, a green and a blue slide, which Ada and Cyd may present.
+    async fn with_slides() -> (Self, u64) {
+        let (world, epoch) = Self::recording(&["Ada", "Bob", "Cyd"]).await;
+        for person in [ADA, BOB, CYD] {
+            world.enter(person).await;
+        }
+        let presenters = [ADA, CYD].map(participant);
+        add_deck(&world.directory, &*world.storage, MEETING, BOARD, &presenters).await;
+        (world, epoch)
+    }
+
+    async fn turn(&self, person: u128, page: u16) {
+        self.run(show_slide(MEETING, BOARD, participant(person), page)).await;
+    }
+
     async fn answer(&self, person: u128, answer: ConsentAnswer) {
         let (meeting, participant, given_by) = (MEETING, participant(person), ConsentSource::Person);
         self.run(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by })).await;
@@ -94,22 +113,8 @@ impl World {
     }
 
     /// Stores a version of an element. `people` are its author and its editors, and `null` deletes it.
-    async fn draw(&self, people: &[u128], id: &str, number: u64, mut element: Value) {
-        let mut content = Vec::new();
-        if !element.is_null() {
-            (element["id"], element["version"]) = (id.into(), number.into());
-            let json = element.to_string();
-            let length = u16::try_from(json.len()).expect("small");
-            // RFC 1951 §3.2.4: a final block without compression.
-            content = [&[1][..], &length.to_le_bytes(), &(!length).to_le_bytes(), json.as_bytes()].concat();
-        }
-        let elements = vec![DrawnElement {
-            id: id.parse().expect("an id"),
-            version: ElementVersion { number, nonce: 1 },
-            author: Some(participant(people[0])),
-            content: content.into(),
-            editors: people[1..].iter().copied().map(participant).collect(),
-        }];
+    async fn draw(&self, people: &[u128], id: &str, number: u64, element: Value) {
+        let elements = vec![drawn(&Vec::from_iter(people.iter().copied().map(participant)), id, number, element)];
         self.run(Command::Whiteboard(WhiteboardCommand::Draw { meeting: MEETING, whiteboard: BOARD, elements })).await;
     }
 
@@ -124,6 +129,19 @@ impl World {
         let (meeting, participant, quota) = (MEETING, participant(person), StorageQuota::default());
         self.run(Command::File(FileCommand::Add { meeting, participant, file, object, quota, whiteboard })).await;
         json!({"type": "image", "fileId": id, "x": 300, "y": 0, "width": 100, "height": 100})
+    }
+
+    /// Stores 4.5 seconds of Ada's camera with what the node has seen, and stops the recording.
+    async fn finish(&self, epoch: u64, node: &mut Watch<'_>) {
+        let camera = Sent { participant: ADA, source: Source::Camera, film: film("green"), times: 0..4_500 };
+        let mut part = writers(std::slice::from_ref(&(0..4_500)), &[camera]).remove(0).1;
+        part.take_whiteboards(&mut node.writer, 4_500);
+        let recorder = self.recorder(self.settings());
+        let (sender, parts) = recorder.queue_parts();
+        sender.push(part, 0, 4_500);
+        drop(sender);
+        recorder.store_parts(task(epoch), parts).await;
+        self.stop().await;
     }
 
     /// Composes the recording, and returns the path of the video.
@@ -204,14 +222,7 @@ async fn the_composite_shows_the_whiteboard_as_it_develops_until_somebody_is_era
     node.look(3_000).await;
 
     // Nobody speaks. Ada's camera has the whole picture at first, and is beside the whiteboard later.
-    let camera = Sent { participant: ADA, source: Source::Camera, film: film("green"), times: 0..4_500 };
-    let mut part = writers(std::slice::from_ref(&(0..4_500)), &[camera]).remove(0).1;
-    part.take_whiteboards(&mut node.writer, 4_500);
-    let (sender, parts) = recorder.queue_parts();
-    sender.push(part, 0, 4_500);
-    drop(sender);
-    recorder.store_parts(task(epoch), parts).await;
-    world.stop().await;
+    world.finish(epoch, &mut node).await;
     world.run(Command::Whiteboard(WhiteboardCommand::Delete { meeting: MEETING, whiteboard: BOARD })).await;
 
     let video = world.video().await;
@@ -227,4 +238,50 @@ async fn the_composite_shows_the_whiteboard_as_it_develops_until_somebody_is_era
     assert_eq!(PartIndex::decode(part).and_then(|index| index.check(part)), Ok(()));
     let has = |text: &str| part.windows(text.len()).any(|bytes| bytes == text.as_bytes());
     assert_eq!(["#ff0000", "#0000ff", "Hello", "image/png"].map(has), [true, false, false, false]);
+}
+
+#[tokio::test]
+async fn a_timeline_has_only_the_slides_that_a_presenter_shows_while_they_agree() {
+    let (world, epoch) = World::with_slides().await;
+    let (recorder, now_ms) = (world.recorder(world.settings()), Cell::new(0));
+    let mut node = Watch::new(&recorder, epoch, &now_ms);
+    world.answer(CYD, ConsentAnswer::Declined).await;
+    world.turn(CYD, 1).await;
+    assert!(node.news().await.is_empty(), "the presenter has declined");
+    world.turn(ADA, 1).await;
+    assert_eq!(node.news().await, ["clear", "Page 1", "image"]);
+
+    let unshown = json!({"type": "image", "fileId": slide_file(BOARD, 2, SlideSize::Small), "width": 9, "height": 9});
+    world.draw(&[BOB], "peek", 1, unshown).await;
+    assert_eq!(node.news().await, ["peek 1"], "without the second page");
+    world.turn(ADA, 3).await;
+    assert_eq!(node.news().await, ["Page 3", "image"]);
+    world.turn(ADA, 1).await;
+    assert_eq!(node.news().await, ["Page 1"], "its image is recorded already");
+
+    world.turn(CYD, 3).await;
+    assert!(node.news().await.is_empty());
+    world.answer(CYD, ConsentAnswer::Agreed).await;
+    assert_eq!(node.news().await, ["Page 3", "image"], "Ada's copy would be erased with her");
+    let mut successor = Watch::new(&recorder, epoch, &now_ms);
+    assert_eq!(successor.news().await, ["clear", "peek 1", "Page 3", "image"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_composite_shows_the_current_slide_with_its_drawings_until_its_presenter_is_erased() {
+    let (world, epoch) = World::with_slides().await;
+    let (recorder, now_ms) = (world.recorder(world.settings()), Cell::new(0));
+    let mut node = Watch::new(&recorder, epoch, &now_ms);
+    world.turn(ADA, 1).await;
+    world.draw(&[BOB], "bob", 1, stroke("#000000", 300)).await;
+    node.look(1_000).await;
+    world.turn(CYD, 3).await;
+    node.look(3_000).await;
+    world.finish(epoch, &mut node).await;
+
+    let video = world.video().await;
+    assert_eq!(colours(&video, "2").await, ["white", "red", "black"]);
+    assert_eq!(colours(&video, "4.3").await, ["white", "blue"]);
+    world.change(RecordingCommand::Erase { meeting: MEETING, participant: participant(CYD) }).await;
+    assert_eq!(colours(&world.video().await, "4.3").await, ["white"]);
 }
