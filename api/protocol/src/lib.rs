@@ -22,6 +22,7 @@ mod recordings;
 mod reply;
 mod request;
 mod streams;
+mod webinars;
 mod whiteboards;
 
 pub use accept::{accept, request_schema};
@@ -45,6 +46,7 @@ pub use recordings::*;
 pub use reply::*;
 pub use request::*;
 pub use streams::*;
+pub use webinars::*;
 pub use whiteboards::*;
 
 /// The supported protocol version.

@@ -59,6 +59,9 @@ pub struct MeetingSettings {
     /// Present if the tenant has a policy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub policy: Option<PolicyInfo>,
+    /// The participant limit. Only hosts and co-hosts receive this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_participants: Option<u32>,
 }
 
 /// What the tenant's policy means for this participant: see `policy` in `GET /api/me`.
@@ -71,6 +74,9 @@ pub struct PolicyInfo {
     /// People without an account can't be made host or co-host.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub guests_cannot_host: bool,
+    /// The highest participant limit that hosts can set. Absent if the policy does not lock it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_participants: Option<u32>,
 }
 
 /// A meeting feature that can be turned off with `features` in the REST API.

@@ -74,4 +74,11 @@ pub enum PermissionName {
     ShareFiles,
     /// Draw on whiteboards and shared screens, and create and show whiteboards.
     Draw,
+    /// Turn on the camera. A host can allow this for individual participants: see their `may_use_camera` field.
+    Camera,
+    /// Join with the microphone on. Without it, attendees are muted on entry.
+    JoinUnmuted,
+    /// See the other attendees. Without it, the meeting is a webinar: the roster of an attendee has only themselves and
+    /// those on stage.
+    SeeAttendees,
 }

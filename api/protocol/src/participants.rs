@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::webinars::StageName;
+
 /// A participant in the roster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Member {
@@ -44,6 +46,12 @@ pub struct Member {
     /// A host has allowed this participant to unmute, even though `settings` forbids attendees to do so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_unmute: bool,
+    /// A host has allowed this participant to turn on their camera, even though `settings` forbids attendees to do so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_use_camera: bool,
+    /// Present while an attendee is invited on stage, or has accepted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<StageName>,
     /// A host has allowed this participant to write captions. Hosts and co-hosts can always write them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_caption: bool,

@@ -142,11 +142,17 @@ pub enum Push {
         /// The blocked people; at most 100.
         people: Vec<WaitingPerson>,
     },
+    /// Someone could not join, because the meeting has reached its participant limit. Only hosts and co-hosts receive
+    /// this, at most a few times a minute.
+    MeetingFull {
+        /// The limit.
+        max_participants: u32,
+    },
     /// The meeting settings that affect all participants. Sent after `joined`, and whenever they change.
     Settings(MeetingSettings),
     /// A host muted one of the client's sources, or asks the participant to unmute it. Participants can unmute
     /// themselves unless `settings` forbids it. The node also sends `muted: true` if a `publish` includes a track that
-    /// the participant may not send. In that case, the node has muted the microphone or dropped the screen share.
+    /// the participant may not send. In that case, the node has muted the track or dropped the screen share.
     Mute {
         /// The source.
         source: SourceName,

@@ -201,6 +201,14 @@ pub enum Request {
         /// Between equal versions, the lower `versionNonce` wins.
         elements: Vec<Map<String, Value>>,
     },
+    /// Turns to a page of the slides that are shown in the participant's room. The reply `ok` follows when the cluster
+    /// has stored the change. Everyone then gets the page in `whiteboards`.
+    TurnSlide {
+        /// The id of the whiteboard that has the slides.
+        whiteboard: String,
+        /// The page, counted from 1.
+        page: u16,
+    },
     /// Leaves the meeting. The node replies `ok` and closes the connection.
     Leave,
     /// Keeps the connection open. The reply is `ok`.

@@ -27,6 +27,37 @@ pub struct WhiteboardInfo {
     /// which is 1600 units wide, and is deleted when sharing stops.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub annotates: Option<String>,
+    /// Present if the whiteboard is a deck of slides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slides: Option<SlidesInfo>,
+}
+
+/// A deck of slides. The top of page n is at y = (n - 1) * 4000 on the whiteboard.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SlidesInfo {
+    /// The number of pages in the document; 0 until the first is added.
+    pub pages: u16,
+    /// The number of pages that have been added.
+    pub ready: u16,
+    /// The current page, while the deck is shown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub current: Option<SlideInfo>,
+    /// The id of the participant who last showed the deck or turned a page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presenter: Option<String>,
+}
+
+/// A page of a deck. Its image is at `GET /api/meeting/:id/whiteboards/:whiteboard_id/slides/:page`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SlideInfo {
+    /// The number of the page, counted from 1.
+    pub page: u16,
+    /// The width in whiteboard units.
+    pub width: u16,
+    /// The height in whiteboard units.
+    pub height: u16,
+    /// The text on the page, for screen readers.
+    pub text: String,
 }
 
 /// Changes to a whiteboard.

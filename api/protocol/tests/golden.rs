@@ -9,9 +9,10 @@ use plenary_protocol::{
     MoveReason, OfferedTrack, PausedPicture, PermissionName, PollInfo, PollKindName, PollList, PollOptionInfo,
     PollResults, PollState, Pool, PoolSize, ProtocolError, Push, PushFrame, QuestionInfo, QuestionList, QuestionState,
     ReactionCount, RecordingInfo, RecordingList, RecordingState, Reply, ReplyFrame, Request, RequestFrame,
-    ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame, SlotAnnouncement, SourceName, StandbyNode,
-    StreamInfo, StreamNotice, StreamState, StreamTargetInfo, StreamTargetState, TrackInfo, UnsupportedTrack, VERSION,
-    VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage, WantedTrack, WhiteboardInfo, accept,
+    ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame, SlideInfo, SlidesInfo, SlotAnnouncement,
+    SourceName, StageName, StandbyNode, StreamInfo, StreamNotice, StreamState, StreamTargetInfo, StreamTargetState,
+    TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage,
+    WantedTrack, WhiteboardInfo, accept,
 };
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_assert_eq, prop_oneof, proptest};
@@ -59,6 +60,8 @@ fn ada() -> Member {
         guest: false,
         unverified: false,
         may_unmute: false,
+        may_use_camera: false,
+        stage: None,
         may_caption: false,
         breakout_room: None,
         assigned_room: None,
@@ -361,6 +364,7 @@ fn pushes() {
             disabled: vec![FeatureName::HandRaise, FeatureName::Questions],
             live_captions: Some(LiveCaptionsInfo { language: Some(text("en")) }),
             policy: None,
+            max_participants: None,
         }),
         &json!({"v": 1, "seq": 3, "type": "settings", "locked": true, "waiting_room": false, "denied": ["share_screen"],
                 "private_chat_limited": true, "disabled": ["hand_raise", "questions"],
@@ -538,6 +542,7 @@ fn pushes() {
         shown: true,
         room: None,
         annotates: None,
+        slides: None,
     };
     push(
         Push::Whiteboards { whiteboards: vec![whiteboard] },
@@ -580,6 +585,52 @@ fn pushes() {
     push(
         Push::Closed(Close { code: text("meeting_ended"), message: text("over"), rejoin: false }),
         &json!({"v": 1, "seq": 3, "type": "closed", "code": "meeting_ended", "message": "over", "rejoin": false}),
+    );
+}
+
+#[test]
+fn lectures_and_webinars() {
+    push(
+        Push::MeetingFull { max_participants: 100 },
+        &json!({"v": 1, "seq": 3, "type": "meeting_full", "max_participants": 100}),
+    );
+    let denied = vec![PermissionName::Camera, PermissionName::JoinUnmuted, PermissionName::SeeAttendees];
+    push(
+        Push::Settings(MeetingSettings { denied, max_participants: Some(500), ..MeetingSettings::default() }),
+        &json!({"v": 1, "seq": 3, "type": "settings", "locked": false, "waiting_room": false, "disabled": [],
+                "denied": ["camera", "join_unmuted", "see_attendees"], "max_participants": 500}),
+    );
+    let stage = Some(StageName::Invited);
+    same(
+        &Member { role: text("attendee"), tracks: Vec::new(), may_use_camera: true, stage, ..ada() },
+        &json!({"id": "participant_1", "name": "Ada", "role": "attendee", "reconnecting": false, "tracks": [],
+                "may_use_camera": true, "stage": "invited"}),
+    );
+}
+
+#[test]
+fn slides() {
+    request(
+        Request::TurnSlide { whiteboard: text("whiteboard_1"), page: 3 },
+        &json!({"v": 1, "id": 7, "type": "turn_slide", "whiteboard": "whiteboard_1", "page": 3}),
+    );
+    let current = Some(SlideInfo { page: 3, width: 1_600, height: 900, text: text("Agenda") });
+    let deck = WhiteboardInfo {
+        id: text("whiteboard_1"),
+        name: text("Lecture"),
+        created_by: None,
+        created_at: text("2025-07-30T10:05:00Z"),
+        shown: true,
+        room: None,
+        annotates: None,
+        slides: Some(SlidesInfo { pages: 100, ready: 40, current, presenter: Some(text("participant_1")) }),
+    };
+    push(
+        Push::Whiteboards { whiteboards: vec![deck] },
+        &json!({"v": 1, "seq": 3, "type": "whiteboards", "whiteboards": [
+                {"id": "whiteboard_1", "name": "Lecture", "created_at": "2025-07-30T10:05:00Z", "shown": true,
+                 "slides": {"pages": 100, "ready": 40, "presenter": "participant_1",
+                            "current": {"page": 3, "width": 1600, "height": 900, "text": "Agenda"}}}]}),
     );
 }
 

@@ -132,6 +132,7 @@ pub use features::webhooks::{
     WebhookSecret,
 };
 pub use features::whiteboards::rejection::WhiteboardRejection;
+pub use features::whiteboards::slides::NewSlide;
 pub use features::whiteboards::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX,
     WhiteboardCommand, WhiteboardSize,

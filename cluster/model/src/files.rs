@@ -1,6 +1,8 @@
 //! Files that people share in the chat, and images on whiteboards.
 
-use super::{FileId, MeetingId, ParticipantId, Timestamp, WhiteboardId};
+use std::sync::Arc;
+
+use super::{FileId, MeetingId, ParticipantId, Slide, Timestamp, WhiteboardId};
 
 /// The metadata of a file that clients show.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -19,13 +21,15 @@ pub struct FileInfo {
 pub struct File {
     pub info: FileInfo,
     pub meeting: MeetingId,
-    /// The uploader.
+    /// The uploader. It is the nil id for a slide from a host who has never joined.
     pub participant: ParticipantId,
     pub uploaded_at: Timestamp,
     /// The sequence number of the file's chat message. `None` while unsent; only the uploader sees it then.
     pub message: Option<u64>,
     /// The whiteboard that this image belongs to, if any. Everyone who can see the whiteboard can see the image.
     pub whiteboard: Option<WhiteboardId>,
+    /// Set if the image is a page of that whiteboard. Its own rule of access applies then: see [`super::Slides::shown`].
+    pub slide: Option<Arc<Slide>>,
 }
 
 impl File {

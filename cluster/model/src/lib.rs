@@ -21,6 +21,7 @@ mod meetings;
 mod nodes;
 mod objects;
 mod participants;
+mod permissions;
 mod policies;
 mod polls;
 mod privacy;
@@ -31,10 +32,12 @@ mod recording_shares;
 mod recordings;
 mod sdp;
 mod session_control;
+mod slides;
 mod time;
 mod tracks;
 mod user_kind;
 pub mod versions;
+mod webinars;
 mod whiteboards;
 
 pub use accounts::{ADMIN, Account, ApiKey, Invitation, Person, is_same_address};
@@ -67,6 +70,7 @@ pub use participants::{
     Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession,
     WaitingClient,
 };
+pub use permissions::AttendeePermissions;
 pub use policies::{
     APPLICATION_ROLE, GUEST_ROLE, LockableSetting, MeetingDefaults, OwnPolicy, Policy, Preset, RetentionDays, Right,
     RoleRights,
@@ -83,7 +87,9 @@ pub use recordings::{
 };
 pub use sdp::check_sdp_size;
 pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, SessionOptions};
+pub use slides::{SLIDE_PITCH, SLIDE_SIDE, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, slide_file};
 pub use time::Timestamp;
 pub use tracks::{MediaKind, PublishedTrack, Source, SourceType, TrackId};
 pub use user_kind::UserKind;
+pub use webinars::StageStatus;
 pub use whiteboards::{ElementVersion, Whiteboard, WhiteboardElement};

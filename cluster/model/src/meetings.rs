@@ -146,12 +146,49 @@ pub enum Permission {
     Draw,
     /// Write captions. Only hosts, co-hosts and [permitted participants](super::Participant::may_caption) can do this.
     Caption,
+    /// Turn on one's own camera.
+    Camera,
+    /// Arrive with the microphone on. Without it, attendees are muted on entry.
+    JoinUnmuted,
+    /// See the other attendees. Without it, the meeting is a webinar.
+    SeeAttendees,
 }
 
 impl Permission {
     /// All permissions that a meeting can deny to attendees.
-    pub const ALL: [Self; 7] =
-        [Self::ShareScreen, Self::Chat, Self::Unmute, Self::Rename, Self::React, Self::ShareFiles, Self::Draw];
+    pub const ALL: [Self; 10] = [
+        Self::ShareScreen,
+        Self::Chat,
+        Self::Unmute,
+        Self::Rename,
+        Self::React,
+        Self::ShareFiles,
+        Self::Draw,
+        Self::Camera,
+        Self::JoinUnmuted,
+        Self::SeeAttendees,
+    ];
+
+    /// The permissions that can be denied only from cluster version 5 on.
+    pub const SINCE_5: [Self; 3] = [Self::Camera, Self::JoinUnmuted, Self::SeeAttendees];
+
+    /// The name in the API.
+    #[must_use]
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::ShareScreen => "share_screen",
+            Self::Chat => "chat",
+            Self::Unmute => "unmute",
+            Self::Rename => "rename",
+            Self::React => "react",
+            Self::ShareFiles => "share_files",
+            Self::Draw => "draw",
+            Self::Caption => "caption",
+            Self::Camera => "camera",
+            Self::JoinUnmuted => "join_unmuted",
+            Self::SeeAttendees => "see_attendees",
+        }
+    }
 }
 
 /// The recording settings of a meeting.
@@ -238,7 +275,7 @@ pub struct Meeting {
     /// A JSON object defined by the API client, as text of at most 16 KiB.
     pub meta_data: String,
     pub meeting_type: MeetingType,
-    /// The maximum number of connected participants, cluster-wide.
+    /// The maximum number of connected participants, cluster-wide. Hosts count, but are never refused.
     pub max_participants: u32,
     /// An Argon2id hash in PHC string format.
     pub password_hash: Option<String>,
@@ -339,8 +376,17 @@ impl Meeting {
             | Permission::Rename
             | Permission::React
             | Permission::ShareFiles
-            | Permission::Draw => role != Role::Attendee || !self.denied.contains(&permission),
+            | Permission::Draw
+            | Permission::Camera
+            | Permission::JoinUnmuted
+            | Permission::SeeAttendees => role != Role::Attendee || !self.denied.contains(&permission),
         }
+    }
+
+    /// Whether attendees are hidden from each other: see [`Participant::is_shown_to`].
+    #[must_use]
+    pub fn is_webinar(&self) -> bool {
+        self.denied.contains(&Permission::SeeAttendees)
     }
 
     /// Whether a person is invited, by user id or email address.

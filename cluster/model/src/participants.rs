@@ -6,8 +6,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp,
-    UserId, UserKind,
+    LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, StageStatus,
+    Timestamp, UserId, UserKind,
 };
 
 /// A participant's role. `plenary-directory` defines the permissions of each.
@@ -71,13 +71,24 @@ pub struct Device {
     pub platform: String,
     /// The browser, such as `chrome`.
     pub browser: String,
-    /// For a WHIP or WHEP client, the user whose token it joined with. The client is a separate participant.
+    /// For a WHIP or WHEP client or a second device, the user whose token it joined with. It is a separate participant.
     pub owner: Option<UserId>,
     /// The pseudonym of a guest's network address; different in each meeting. It groups the participant records that
     /// one guest creates by joining repeatedly.
     pub network: Option<Pseudonym>,
     /// Whether the token said that its user is a guest, although the user id does not show it.
     pub has_guest_user: bool,
+}
+
+impl Device {
+    /// The platform of a second device. Only the API sets `owner`, so no client can claim to be one.
+    pub const SECOND: &'static str = "second device";
+
+    /// Whether it has joined in addition to its owner's own client.
+    #[must_use]
+    pub fn is_second(&self) -> bool {
+        self.owner.is_some() && self.platform == Self::SECOND
+    }
 }
 
 /// One PeerConnection of a participant on one node.
@@ -233,6 +244,10 @@ pub struct Participant {
     pub reverts_to: Option<Role>,
     /// Whether a host has let this participant unmute while attendees may not. Cleared when a host mutes them.
     pub may_unmute: bool,
+    /// The same for the camera.
+    pub may_use_camera: bool,
+    /// Set while an attendee is invited on stage, or has accepted.
+    pub stage: Option<StageStatus>,
     /// Whether a host has allowed this participant to write captions.
     pub may_caption: bool,
     /// The sources that hosts have muted since the client last published its tracks. A client that resumes its session

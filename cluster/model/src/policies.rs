@@ -44,10 +44,12 @@ pub enum Right {
     SearchUsers,
     /// Erase one's own account and data.
     EraseSelf,
+    /// Change the name of one's own account.
+    RenameSelf,
 }
 
 impl Right {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Host,
         Self::CreateMeetings,
         Self::PersonalRoom,
@@ -59,10 +61,11 @@ impl Right {
         Self::Stream,
         Self::SearchUsers,
         Self::EraseSelf,
+        Self::RenameSelf,
     ];
 
     /// The rights that everyone has, unless the policy [lists them](Policy::lists_account_rights).
-    pub const OF_ACCOUNTS: [Self; 2] = [Self::SearchUsers, Self::EraseSelf];
+    pub const OF_ACCOUNTS: [Self; 3] = [Self::SearchUsers, Self::EraseSelf, Self::RenameSelf];
 
     /// The name in the API.
     #[must_use]
@@ -79,6 +82,7 @@ impl Right {
             Self::Stream => "stream",
             Self::SearchUsers => "search_users",
             Self::EraseSelf => "erase_self",
+            Self::RenameSelf => "rename_self",
         }
     }
 }
@@ -121,7 +125,8 @@ pub struct Policy {
     pub engagement_scores: bool,
     /// The time without activity after which a sign-in expires.
     pub idle_minutes: Option<u32>,
-    /// Whether the lists of rights decide about `search_users` and `erase_self`. Otherwise, everyone has both.
+    /// Whether the lists of rights decide about `search_users`, `erase_self` and `rename_self`. Otherwise, everyone has
+    /// all three.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lists_account_rights: bool,
 }
@@ -238,6 +243,15 @@ mod tests {
         for role in ["Élève", "ΜΑΘΗΤΗΣ", "İdareci"] {
             assert!(is_same_role(role, &role.to_lowercase()) && !is_same_role(role, "student"), "{role}");
         }
+    }
+
+    #[test]
+    fn the_school_preset_is_recognised_as_version_4_stored_it() {
+        let stored = Preset::School.policy_of_version_4().compact();
+        assert!(!stored.lists_account_rights && stored.meeting_defaults.attendee_permissions.is_open());
+        assert_eq!([&stored, &Preset::School.policy()].map(Preset::of), [Some(Preset::School); 2]);
+        assert!(stored.allows(Some("student"), Right::RenameSelf));
+        assert!(!Preset::School.policy().allows(Some("student"), Right::RenameSelf));
     }
 
     #[test]

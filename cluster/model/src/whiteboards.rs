@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{MeetingId, ParticipantId, RoomId, Timestamp, UserId, WhiteboardId};
+use super::{MeetingId, ParticipantId, RoomId, Slides, Timestamp, UserId, WhiteboardId};
 
 /// A whiteboard of a meeting.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,6 +32,16 @@ pub struct Whiteboard {
     pub changed_at: Option<Timestamp>,
     /// When it last stopped being shown.
     pub hidden_at: Option<Timestamp>,
+    /// Set if the whiteboard is a deck of slides.
+    pub slides: Option<Arc<Slides>>,
+}
+
+impl Whiteboard {
+    /// See [`Slides::presenter`].
+    #[must_use]
+    pub fn presenter(&self) -> Option<ParticipantId> {
+        self.slides.as_ref()?.presenter
+    }
 }
 
 /// An element of a whiteboard, such as a line or a text.

@@ -196,6 +196,8 @@ pub(crate) fn member(id: &str) -> Member {
         guest: false,
         unverified: false,
         may_unmute: false,
+        may_use_camera: false,
+        stage: None,
         may_caption: false,
         breakout_room: None,
         assigned_room: None,

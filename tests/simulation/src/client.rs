@@ -112,9 +112,9 @@ async fn serve(node: Arc<RaftNode>, bucket: Option<Bucket>, request: Request) ->
 /// Whether a command joins a meeting that is full. The REST API checks this before proposing. The check may be outdated;
 /// only `apply` guarantees the limit.
 pub(crate) fn exceeds_limit(node: &RaftNode, command: &plenary_directory::state::Command) -> bool {
-    let plenary_directory::state::Command::OpenSession { meeting, .. } = command else { return false };
+    let plenary_directory::state::Command::OpenSession { meeting, participant, .. } = command else { return false };
     let state = node.read_local();
-    state.meeting(*meeting).is_some_and(|record| state.connected_count(*meeting) >= record.max_participants)
+    state.meeting(*meeting).is_some_and(|record| !state.has_seat(record, state.participant(*meeting, *participant)))
 }
 
 async fn write(node: &RaftNode, bucket: Option<Bucket>, command: plenary_directory::state::Command) -> Outcome {

@@ -204,6 +204,7 @@ impl State {
             Command::SetSpotlight { meeting, participant, spotlighted } => {
                 self.set_spotlight(*meeting, *participant, *spotlighted)
             }
+            Command::SetStage { meeting, participant, stage } => self.set_stage(*meeting, *participant, *stage),
             Command::SetAttributes { meeting, participant, changes } => {
                 self.set_attributes(*meeting, *participant, changes)
             }

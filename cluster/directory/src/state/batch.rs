@@ -9,7 +9,7 @@ mod tests;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::{Applied, ClientChange, Command, LiveKitCommand, Proposal, State};
+use super::{Applied, ClientChange, Command, LiveKitCommand, PollCommand, Proposal, QuestionCommand, State};
 use crate::format::examples::Examples;
 use crate::format::{Decoder, Encoder, FormatError, Layout};
 use crate::model::Author;
@@ -66,6 +66,23 @@ impl Command {
     /// a chat message, and all that the consensus layer inspects.
     #[must_use]
     pub const fn is_batchable(&self) -> bool {
+        self.batchable_since().is_some()
+    }
+
+    /// The cluster version from which the command is [batchable](Self::is_batchable).
+    #[must_use]
+    pub const fn batchable_since(&self) -> Option<u8> {
+        if self.changes_presence() {
+            Some(4)
+        } else if matches!(self, Self::Poll(PollCommand::Vote { .. }) | Self::Question(QuestionCommand::Vote { .. })) {
+            Some(5)
+        } else {
+            None
+        }
+    }
+
+    /// The commands with which people join, publish and leave.
+    const fn changes_presence(&self) -> bool {
         self.ignores_usage()
             || matches!(
                 self,

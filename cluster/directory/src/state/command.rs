@@ -21,7 +21,7 @@ use crate::format::enum_layout;
 use crate::model::{
     ApiKey, ChatScope, Device, DiskStatus, FileId, KeyId, MailId, MailPause, MailQuota, MailStatus, MeetingId,
     Mentions, MessageId, NodeAddresses, NodeFault, NodeHealth, NodeId, NodeNames, ParticipantId, Person, Pseudonym,
-    PublishedTrack, Role, RoomId, SessionId, SharedSettings, Source, TenantId, Timestamp, UserId,
+    PublishedTrack, Role, RoomId, SessionId, SharedSettings, Source, StageStatus, TenantId, Timestamp, UserId,
 };
 
 /// A change to the replicated state.
@@ -400,6 +400,12 @@ pub enum Command {
         participant: Option<ParticipantId>,
         spotlighted: bool,
     },
+    /// Invites an attendee on stage or accepts that invitation. `None` ends either.
+    SetStage {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        stage: Option<StageStatus>,
+    },
     /// Sets attributes of a participant.
     SetAttributes {
         meeting: MeetingId,
@@ -595,6 +601,7 @@ enum_layout!(Command {
     46 since 2: DeleteMessage { meeting, message, participant, is_host },
     47 since 2: ReactToMessage { meeting, message, participant, emoji, is_added },
     48 since 2: SetSpotlight { meeting, participant, spotlighted },
+    460 since 5: SetStage { meeting, participant, stage },
     49 since 2: UnblockParticipants { meeting, participants },
     235 since 4: MoveToWaitingRoom { meeting, participants },
     50 since 2: WriteToWaitingRoom { meeting, name, text },

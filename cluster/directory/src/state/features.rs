@@ -34,6 +34,7 @@ pub(crate) mod reactions;
 pub(crate) mod recordings;
 pub(crate) mod streams;
 pub(crate) mod webhooks;
+pub(crate) mod webinars;
 pub(crate) mod whiteboards;
 
 use super::Hooks;

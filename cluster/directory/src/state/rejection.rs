@@ -130,7 +130,8 @@ pub enum Rejection {
     /// The recording or speech recognition is no longer assigned to this node.
     #[error("task is no longer assigned to this node")]
     AssignmentNotCurrent,
-    /// Recording and speech recognition need media that nodes can decode.
+    /// Recording and speech recognition need media that nodes can decode, and a webinar hides the roster that the key
+    /// exchange needs.
     #[error("meeting is end-to-end encrypted")]
     MeetingEncrypted,
     /// `max_participants` exceeds the limit for encrypted meetings.
@@ -138,6 +139,8 @@ pub enum Rejection {
     TooManyToEncrypt,
     #[error("an acting host can't turn on what a regular host has turned off")]
     TurnedOffByHost,
+    #[error("no host has invited the participant on stage")]
+    NotInvitedToStage,
     #[error(transparent)]
     Feature(FeatureRejection),
 }
@@ -195,4 +198,5 @@ enum_layout!(Rejection {
     230 since 3: MeetingEncrypted,
     231 since 3: TooManyToEncrypt,
     440 since 5: TurnedOffByHost,
+    460 since 5: NotInvitedToStage,
 } nested { Feature(FeatureRejection) });

@@ -11,6 +11,7 @@ pub(crate) use std::sync::Arc;
 
 pub(crate) use uuid::Uuid;
 
+use super::MeetingPatch;
 pub(crate) use super::features::accounts::tests as accounts;
 pub(crate) use super::features::breakouts::tests as breakouts;
 pub(crate) use super::features::captions::tests as captions;
@@ -19,18 +20,22 @@ pub(crate) use super::features::files::tests as files;
 pub(crate) use super::features::mail::tests as mail;
 pub(crate) use super::features::meetings::tests::invitations;
 pub(crate) use super::features::moderation::tests as moderation;
+pub(crate) use super::features::participants::tests::second_device;
 pub(crate) use super::features::polls::tests as polls;
 pub(crate) use super::features::privacy::tests as privacy;
 pub(crate) use super::features::quality::tests as quality;
 pub(crate) use super::features::questions::tests as questions;
 pub(crate) use super::features::recordings::tests as recordings;
 pub(crate) use super::features::webhooks::tests as webhooks;
+pub(crate) use super::features::webinars::tests as webinars;
+pub(crate) use super::features::whiteboards::slides::tests as slides;
 pub(crate) use super::features::whiteboards::tests as whiteboards;
 pub(crate) use super::{Applied, Command, EventKind, NewMeeting, Proposal, ProposalId, Rejection, State};
 pub(crate) use crate::model::{
     Device, Features, MeetingId, MeetingType, NodeAddresses, NodeId, ParticipantId, Role, RoomId, SessionId, TenantId,
     Timestamp, UserId,
 };
+use crate::model::{Participant, Permission};
 
 pub(crate) fn meeting(n: u128) -> MeetingId {
     MeetingId::from_uuid(Uuid::from_u128(n))
@@ -141,6 +146,30 @@ impl Log {
             assert_eq!(log.open(n, n), Applied::Done);
         }
         log
+    }
+
+    /// Like [`Self::with_users`], at cluster version 5 and with these permissions denied to bob and cyd.
+    pub(crate) fn denying(denied: &[Permission]) -> Self {
+        let mut log = Self::with_users();
+        log.run(Command::SetClusterVersion { version: 5 });
+        log.update(MeetingPatch {
+            permissions: denied.iter().map(|one| (*one, false)).collect(),
+            ..Default::default()
+        });
+        log
+    }
+
+    pub(crate) fn update(&mut self, patch: MeetingPatch) -> Applied {
+        self.run(Command::UpdateMeeting { meeting: meeting(1), patch: Arc::new(patch), expected: None })
+    }
+
+    pub(crate) fn assign_role(&mut self, n: u128, role: Role) {
+        let applied = self.run(Command::SetRole { meeting: meeting(1), participant: person(n), role });
+        assert!(matches!(applied, Applied::RoleSet { .. }), "{applied:?}");
+    }
+
+    pub(crate) fn member(&self, n: u128) -> &Participant {
+        self.state.participant(meeting(1), person(n)).expect("a known participant")
     }
 
     /// Joins and connects a guest without a user id.

@@ -3,16 +3,16 @@
 //! The values of each setting are ordered from loose to strict. A lock is a bound and not a fixed value, so applying it
 //! to an existing meeting can never expose anything.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use schemars::JsonSchema;
-use serde::Serialize;
+use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::{Serialize, Serializer};
 
-use crate::{ChatHistory, Meeting, PrivateChat, RecordingAccess};
+use crate::{AttendeePermissions, ChatHistory, Meeting, Permission, PrivateChat, RecordingAccess};
 
 /// A meeting setting that a policy can lock.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LockableSetting {
     WaitingRoomEnabled,
     GuestsAllowed,
@@ -20,16 +20,30 @@ pub enum LockableSetting {
     ChatHistory,
     RecordingAccess,
     RecordingEnabled,
+    MaxParticipants,
+    /// One of the permissions of attendees.
+    Attendees(Permission),
 }
 
 impl LockableSetting {
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 17] = [
         Self::WaitingRoomEnabled,
         Self::GuestsAllowed,
         Self::PrivateChat,
         Self::ChatHistory,
         Self::RecordingAccess,
         Self::RecordingEnabled,
+        Self::MaxParticipants,
+        Self::Attendees(Permission::ShareScreen),
+        Self::Attendees(Permission::Chat),
+        Self::Attendees(Permission::Unmute),
+        Self::Attendees(Permission::Rename),
+        Self::Attendees(Permission::React),
+        Self::Attendees(Permission::ShareFiles),
+        Self::Attendees(Permission::Draw),
+        Self::Attendees(Permission::Camera),
+        Self::Attendees(Permission::JoinUnmuted),
+        Self::Attendees(Permission::SeeAttendees),
     ];
 
     /// The name in the API.
@@ -42,7 +56,36 @@ impl LockableSetting {
             Self::ChatHistory => "chat_history",
             Self::RecordingAccess => "recording_access",
             Self::RecordingEnabled => "recording_enabled",
+            Self::MaxParticipants => "max_participants",
+            Self::Attendees(Permission::ShareScreen) => "attendee_permissions.share_screen",
+            Self::Attendees(Permission::Chat) => "attendee_permissions.chat",
+            Self::Attendees(Permission::Unmute) => "attendee_permissions.unmute",
+            Self::Attendees(Permission::Rename) => "attendee_permissions.rename",
+            Self::Attendees(Permission::React) => "attendee_permissions.react",
+            Self::Attendees(Permission::ShareFiles) => "attendee_permissions.share_files",
+            Self::Attendees(Permission::Draw) => "attendee_permissions.draw",
+            Self::Attendees(Permission::Caption) => "attendee_permissions.caption",
+            Self::Attendees(Permission::Camera) => "attendee_permissions.camera",
+            Self::Attendees(Permission::JoinUnmuted) => "attendee_permissions.join_unmuted",
+            Self::Attendees(Permission::SeeAttendees) => "attendee_permissions.see_attendees",
         }
+    }
+}
+
+impl Serialize for LockableSetting {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(self.name())
+    }
+}
+
+impl JsonSchema for LockableSetting {
+    fn schema_name() -> Cow<'static, str> {
+        "LockableSetting".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        let names = Self::ALL.map(Self::name);
+        json_schema!({ "description": "A meeting setting that a policy can lock.", "type": "string", "enum": names })
     }
 }
 
@@ -56,6 +99,12 @@ pub struct MeetingDefaults {
     pub chat_history: ChatHistory,
     pub recording_access: RecordingAccess,
     pub recording_enabled: bool,
+    /// Absent while attendees may do everything.
+    #[serde(skip_serializing_if = "AttendeePermissions::is_open")]
+    pub attendee_permissions: AttendeePermissions,
+    /// The participant limit. Absent if the policy sets none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub max_participants: Option<u32>,
 }
 
 /// The defaults without a policy, which are the loosest values.
@@ -68,6 +117,8 @@ impl Default for MeetingDefaults {
             chat_history: ChatHistory::Visible,
             recording_access: RecordingAccess::Tracks,
             recording_enabled: true,
+            attendee_permissions: AttendeePermissions::default(),
+            max_participants: None,
         }
     }
 }
@@ -75,7 +126,7 @@ impl Default for MeetingDefaults {
 impl MeetingDefaults {
     /// The current values in a meeting.
     #[must_use]
-    pub const fn of(meeting: &Meeting) -> Self {
+    pub fn of(meeting: &Meeting) -> Self {
         Self {
             waiting_room_enabled: meeting.waiting_room_enabled,
             guests_allowed: meeting.guests_allowed,
@@ -83,6 +134,8 @@ impl MeetingDefaults {
             chat_history: meeting.chat_history,
             recording_access: meeting.recording_access,
             recording_enabled: meeting.features.recording_enabled,
+            attendee_permissions: AttendeePermissions::denying(meeting.denied.iter().copied()),
+            max_participants: Some(meeting.max_participants),
         }
     }
 
@@ -99,6 +152,12 @@ impl MeetingDefaults {
             }
             LockableSetting::RecordingAccess => self.recording_access > other.recording_access,
             LockableSetting::RecordingEnabled => self.recording_enabled && !other.recording_enabled,
+            LockableSetting::MaxParticipants => {
+                other.max_participants.is_some_and(|most| self.max_participants.is_none_or(|own| own > most))
+            }
+            LockableSetting::Attendees(permission) => {
+                self.attendee_permissions.allows(*permission) && !other.attendee_permissions.allows(*permission)
+            }
         })
     }
 
@@ -121,6 +180,11 @@ impl MeetingDefaults {
             LockableSetting::ChatHistory => self.chat_history = from.chat_history,
             LockableSetting::RecordingAccess => self.recording_access = from.recording_access,
             LockableSetting::RecordingEnabled => self.recording_enabled = from.recording_enabled,
+            LockableSetting::MaxParticipants => self.max_participants = from.max_participants,
+            LockableSetting::Attendees(permission) => {
+                let is_granted = from.attendee_permissions.allows(permission);
+                self.attendee_permissions = self.attendee_permissions.with(permission, is_granted);
+            }
         }
         self
     }

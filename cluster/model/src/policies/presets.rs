@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{APPLICATION_ROLE, LockableSetting, MeetingDefaults, Policy, RetentionDays, Right, RoleRights};
-use crate::{ChatHistory, PrivateChat, RecordingAccess};
+use crate::{AttendeePermissions, ChatHistory, Permission, PrivateChat, RecordingAccess};
 
 /// The rights of those who hold meetings, in every preset.
 const ORGANISING: [Right; 5] =
@@ -34,14 +34,22 @@ impl Preset {
         }
     }
 
+    /// The preset without the rules that need cluster version 5.
+    #[must_use]
+    pub fn policy_of_version_4(self) -> Policy {
+        let mut policy = Policy { lists_account_rights: false, ..self.policy() };
+        policy.meeting_defaults.attendee_permissions = AttendeePermissions::default();
+        policy.locked.retain(|setting| !matches!(setting, LockableSetting::Attendees(_)));
+        policy.explicit()
+    }
+
     /// The preset that a policy equals, apart from what no preset can know.
     #[must_use]
     pub fn of(policy: &Policy) -> Option<Self> {
         let general =
             Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.clone().explicit() };
-        // A policy that was saved without the account rights is still the preset that it was.
-        let lists_account_rights = policy.clone().compact().lists_account_rights;
-        let is_same = |preset: &Self| Policy { lists_account_rights, ..preset.policy() }.explicit() == general;
+        // A policy that was saved in cluster version 4 is still the preset that it was.
+        let is_same = |preset: &Self| preset.policy() == general || preset.policy_of_version_4() == general;
         [Self::Open, Self::School, Self::Confidential].into_iter().find(is_same)
     }
 }
@@ -75,9 +83,19 @@ fn school() -> Policy {
             private_chat: PrivateChat::Hosts,
             chat_history: ChatHistory::Hidden,
             recording_access: RecordingAccess::Hosts,
+            attendee_permissions: AttendeePermissions::denying([
+                Permission::ShareScreen,
+                Permission::Draw,
+                Permission::Rename,
+            ]),
             ..MeetingDefaults::default()
         },
-        locked: [LockableSetting::PrivateChat, LockableSetting::RecordingAccess].into(),
+        locked: [
+            LockableSetting::PrivateChat,
+            LockableSetting::RecordingAccess,
+            LockableSetting::Attendees(Permission::Rename),
+        ]
+        .into(),
         engagement_scores: false,
         ..open()
     }

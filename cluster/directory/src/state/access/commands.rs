@@ -3,7 +3,7 @@
 //! The table has no wildcard, so a new command does not compile until it is listed.
 
 use crate::format::examples::of_each_variant;
-use crate::model::{RecordingAccess, Right, ShareAudience};
+use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, LiveKitCommand,
@@ -58,6 +58,7 @@ impl Command {
             | Self::AdmitParticipants { .. }
             | Self::InviteByMail { .. }
             | Self::UnblockParticipants { .. }
+            | Self::SetStage { stage: Some(StageStatus::Invited), .. }
             | Self::MoveToWaitingRoom { .. } => changes_access(HOST),
             Self::DeleteMeeting { .. }
             | Self::EndMeeting { .. }
@@ -73,6 +74,7 @@ impl Command {
             | Self::UndoJoins { .. }
             | Self::PromoteSuccessor { .. }
             | Self::ResumeSession { .. }
+            | Self::SetStage { .. }
             | Self::RejoinAsGuest { .. } => changes_access(NONE),
             Self::PauseMeeting { .. }
             | Self::MuteParticipants { .. }
@@ -279,8 +281,11 @@ impl Command {
                 WhiteboardCommand::Create { .. }
                 | WhiteboardCommand::Update { .. }
                 | WhiteboardCommand::Delete { .. }
-                | WhiteboardCommand::Draw { .. },
+                | WhiteboardCommand::Draw { .. }
+                | WhiteboardCommand::CreateSlides { .. }
+                | WhiteboardCommand::AddSlide { .. },
             ) => keeps_access(NONE),
+            Self::Whiteboard(WhiteboardCommand::ShowSlide { .. }) => changes_access(NONE),
         }
     }
 }

@@ -96,10 +96,12 @@ impl Standing<'_> {
         matches!(self.place, Place::Inside | Place::Away | Place::Outside).then(|| record.assigned_role())
     }
 
-    /// Whether they may see other people's user ids and email addresses. A guest sees only those that they have entered.
+    /// Whether they may see other people's user ids and email addresses. A guest sees only those that they have entered,
+    /// and a webinar's attendees see none.
     #[must_use]
     pub fn sees_addresses(&self) -> bool {
-        !self.who.is_guest || self.is_creator()
+        let is_kept_apart = self.meeting.is_webinar() && self.role().is_none_or(|role| role == Role::Attendee);
+        !self.who.is_guest && !is_kept_apart || self.is_creator()
     }
 
     /// The periods whose content and people they may see.

@@ -1,7 +1,7 @@
 //! What a person needs in order to enter a meeting.
 
 use super::{Place, Standing, is_sent_to_wait};
-use crate::model::{Departure, UserKind};
+use crate::model::{Departure, Participant, ParticipantStatus, UserKind};
 use crate::state::Rejection;
 
 impl Place {
@@ -65,8 +65,10 @@ impl Standing<'_> {
 
     /// Whether neither the lock nor a waiting room applies to their own record.
     pub(crate) fn is_welcome(&self) -> bool {
+        // A second device was let in because its owner is inside.
+        let follows_owner = |one: &Participant| one.device.is_second() && one.status == ParticipantStatus::Joining;
         // The creator can always join, even after giving up the host role.
-        self.record.is_some_and(|one| one.role.can_moderate())
+        self.record.is_some_and(|one| one.role.can_moderate() || follows_owner(one))
             || self.is_creator() && self.state.cluster_version() >= 2
             || self.was_admitted()
     }

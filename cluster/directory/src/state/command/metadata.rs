@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::feature_command;
-use crate::model::{AuditCategory, MeetingId, ParticipantId};
+use crate::model::{AuditCategory, MeetingId, ParticipantId, StageStatus};
 use crate::state::{Command, FeatureCommand};
 
 /// The properties of a command.
@@ -114,6 +114,14 @@ impl Command {
                 *meeting,
                 participant.as_slice(),
             ),
+            Self::SetStage { meeting, participant, stage } => {
+                let audited = |action| Properties::audited_of(action, *meeting, one(participant));
+                match stage {
+                    Some(StageStatus::Invited) => audited("stage.invite"),
+                    Some(StageStatus::Accepted) => audited("stage.join").by_anyone(),
+                    None => audited("stage.leave").by_anyone().frees_space(),
+                }
+            }
             Self::RenameParticipant { meeting, participant, .. } => {
                 Properties::audited_of("participant.rename", *meeting, one(participant)).by_anyone()
             }

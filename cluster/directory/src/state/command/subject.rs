@@ -41,6 +41,7 @@ impl Command {
             | Self::SendReminders { meeting, .. }
             | Self::SetHands { meeting, .. }
             | Self::SetSpotlight { meeting, .. }
+            | Self::SetStage { meeting, .. }
             | Self::SetAttributes { meeting, .. }
             | Self::React { meeting, .. }
             | Self::PromoteSuccessor { meeting, .. }

@@ -229,7 +229,7 @@ impl State {
     #[must_use]
     pub fn allows_private_chat(&self, meeting: MeetingId, one: ParticipantId, other: ParticipantId) -> bool {
         let moderates = |id| self.participant(meeting, id).is_some_and(|who| who.role.can_moderate());
-        self.meeting(meeting).is_none_or(|record| record.private_chat == PrivateChat::Everyone)
+        self.meeting(meeting).is_none_or(|record| record.private_chat == PrivateChat::Everyone && !record.is_webinar())
             || moderates(one)
             || moderates(other)
     }

@@ -28,8 +28,8 @@ impl State {
 }
 
 /// Checks that the other settings of a meeting are compatible with encryption.
-pub(crate) const fn check_settings(meeting: &Meeting) -> Result<(), Rejection> {
-    if meeting.e2ee && meeting.recording.auto_record {
+pub(crate) fn check_settings(meeting: &Meeting) -> Result<(), Rejection> {
+    if meeting.e2ee && (meeting.recording.auto_record || meeting.is_webinar()) {
         Err(Rejection::MeetingEncrypted)
     } else if meeting.e2ee && meeting.max_participants > ENCRYPTED_PARTICIPANTS_MAX {
         Err(Rejection::TooManyToEncrypt)

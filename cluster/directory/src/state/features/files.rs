@@ -61,7 +61,7 @@ pub enum FileCommand {
 }
 
 struct_layout!(FileInfo { id, name, media_type, size });
-struct_layout!(File { info, meeting, participant, uploaded_at, message, whiteboard });
+struct_layout!(File { info, meeting, participant, uploaded_at, message, whiteboard } since 5 { slide });
 enum_layout!(FileCommand {
     0 since 2: Add { meeting, participant, file, object, quota, whiteboard },
     1 since 2: Delete { meeting, file, participant, is_host },
@@ -142,9 +142,13 @@ impl State {
     }
 
     /// Whether a reader may download a file. Readers may download their own files, and files in messages or on
-    /// whiteboards that they can see. Hosts may also download the files of all public messages.
+    /// whiteboards that they can see. Hosts may also download the files of all public messages. Slides are not read as
+    /// files, since that would reveal the pages that have not been shown.
     #[must_use]
     pub fn is_file_visible_to(&self, file: &File, reader: Option<ParticipantId>, is_host: bool) -> bool {
+        if file.slide.is_some() {
+            return false;
+        }
         let message = file.message.and_then(|sequence| self.message_at(file.meeting, sequence));
         reader == Some(file.participant)
             || file
@@ -215,7 +219,8 @@ impl State {
         self.check_storage(meeting, object.size, quota)?;
         self.put_object(meeting, info.id, Arc::clone(object), ContentOf::File);
         let info = FileInfo { size: object.size, ..info.clone() };
-        self.put_file(File { info, meeting, participant, uploaded_at: self.now, message: None, whiteboard });
+        let uploaded_at = self.now;
+        self.put_file(File { info, meeting, participant, uploaded_at, message: None, whiteboard, slide: None });
         Ok(Applied::Done)
     }
 
@@ -283,7 +288,7 @@ impl State {
         }
     }
 
-    fn put_file(&mut self, file: File) {
+    pub(crate) fn put_file(&mut self, file: File) {
         let key = (file.meeting, file.info.id);
         let before = self.files.get(&key).cloned();
         self.index.change_file(before.as_deref(), Some(&file));
@@ -312,10 +317,11 @@ impl State {
     }
 
     /// Deletes a participant's files that belong to no message. This includes whiteboard images, unless a held
-    /// recording covers them.
+    /// recording covers them. Slides go only with their deck, which would otherwise have gaps.
     fn delete_files_without_message_of(&mut self, meeting: MeetingId, participant: ParticipantId) {
         let theirs = self.files(meeting).filter(|file| file.participant == participant && file.message.is_none());
-        let free: Vec<FileId> = theirs.filter(|file| !self.is_file_held(file)).map(|file| file.info.id).collect();
+        let free = theirs.filter(|file| file.slide.is_none() && !self.is_file_held(file));
+        let free: Vec<FileId> = free.map(|file| file.info.id).collect();
         free.into_iter().for_each(|id| self.remove_file(meeting, id));
     }
 

@@ -1,6 +1,7 @@
 //! Moderation by hosts: the waiting room, muting and renaming.
 
 mod admission;
+mod devices;
 pub(crate) mod hosts;
 mod people;
 mod permissions;
@@ -17,8 +18,8 @@ use std::ops::RangeInclusive;
 use uuid::Uuid;
 
 use crate::model::{
-    Author, Departure, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission, SessionId, Source,
-    WaitingClient,
+    Author, Departure, Meeting, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission,
+    SessionId, Source, WaitingClient,
 };
 use crate::state::features::participants::{departing, is_present, is_visible};
 use crate::state::{Applied, Command, EventKind, Hooks, Rejection, State};
@@ -92,10 +93,13 @@ impl State {
         admitted: bool,
         by: Option<&Author>,
     ) -> Result<Applied, Rejection> {
-        self.unless_ended(meeting)?;
+        let record = self.unless_ended(meeting)?;
         let is_selected = |one: &&Participant| whom.is_none_or(|whom| whom.contains(&one.id));
         let is_allowed = |one: &&Participant| !admitted || by.is_none_or(|by| self.may_admit(by, one));
-        let decided: Vec<Participant> = self.waiting(meeting).filter(is_selected).filter(is_allowed).cloned().collect();
+        // Those for whom there is no seat keep their place in the waiting room.
+        let most = if admitted && self.cluster_version() >= 5 { self.free_seats(record) } else { usize::MAX };
+        let decided = self.waiting(meeting).filter(is_selected).filter(is_allowed).take(most);
+        let decided: Vec<Participant> = decided.cloned().collect();
         let ids = decided.iter().map(|participant| participant.id).take(LISTED_PARTICIPANTS_MAX).collect();
         if !admitted {
             let refused: Vec<ParticipantId> = decided.iter().map(|participant| participant.id).collect();
@@ -106,6 +110,13 @@ impl State {
             self.put_participant(Participant { status: ParticipantStatus::Joining, ..participant });
         }
         Ok(Applied::Participants(ids))
+    }
+
+    /// How many more people fit in, once those who were admitted have connected.
+    fn free_seats(&self, meeting: &Meeting) -> usize {
+        let is_entering = |one: &&Participant| one.status == ParticipantStatus::Joining && one.wait.is_some();
+        let unused = meeting.max_participants.saturating_sub(self.connected_count(meeting.id));
+        (unused as usize).saturating_sub(self.participants(meeting.id).filter(is_entering).count())
     }
 
     /// Disconnects people until a host admits them again. Skips those who never need admission.
@@ -187,10 +198,12 @@ impl State {
 
     /// Returns the participant's record after a host has muted one of their sources, or asked them to unmute it.
     fn muted(&self, mut participant: Participant, source: Source, muted: bool, all_tracks: bool) -> Participant {
+        let (meeting, id) = (participant.meeting, participant.id);
+        let needs_exception = |permission| !muted && self.check_permission(meeting, Some(id), permission).is_err();
         if source == Source::Microphone {
-            let can_unmute =
-                self.check_permission(participant.meeting, Some(participant.id), Permission::Unmute).is_ok();
-            participant.may_unmute = !muted && !can_unmute;
+            participant.may_unmute = needs_exception(Permission::Unmute);
+        } else if source == Source::Camera {
+            participant.may_use_camera = needs_exception(Permission::Camera);
         }
         if !muted {
             participant.muted.remove(&source);
@@ -204,8 +217,16 @@ impl State {
         participant
     }
 
+    /// Stores a participant with these sources muted, as if a host had muted them.
+    pub(crate) fn mute_and_notify(&mut self, participant: Participant, sources: &[Source]) {
+        let is_on = |source: &Source| participant.session.as_ref().is_some_and(|open| open.sends(*source));
+        let were_on = sources.iter().copied().filter(is_on).collect();
+        let participant = sources.iter().fold(participant, |one, source| self.muted(one, *source, true, true));
+        self.put_and_notify_muted(participant, were_on);
+    }
+
     /// Mutes the track of a source, or all tracks of its type. Returns whether any of them was unmuted before.
-    fn mute_tracks(&self, participant: &mut Participant, source: Source, all_tracks: bool) -> bool {
+    pub(crate) fn mute_tracks(&self, participant: &mut Participant, source: Source, all_tracks: bool) -> bool {
         // Version 1 does not mute screen audio.
         let with_audio = source == Source::Screen && self.cluster_version() >= 2;
         let is_selected = |track: Source| track == source || with_audio && track == Source::ScreenAudio;

@@ -6,11 +6,12 @@ mod layouts;
 pub(crate) mod periods;
 pub(crate) mod presence;
 pub(crate) mod roster;
+pub(crate) mod second_device;
 pub(crate) mod sessions;
 pub(crate) mod timeouts;
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -90,6 +91,14 @@ impl State {
     #[must_use]
     pub fn connected_count(&self, meeting: MeetingId) -> u32 {
         self.index.connected.get(&meeting).map_or(0, |counts| counts.total())
+    }
+
+    /// Whether the participant limit lets someone connect. It never keeps out hosts, co-hosts or their devices.
+    #[must_use]
+    pub fn has_seat(&self, meeting: &Meeting, who: Option<&Participant>) -> bool {
+        let is_exempt = |one: &Participant| one.role.can_moderate() || self.is_hosts_device(meeting, one);
+        self.connected_count(meeting.id) < meeting.max_participants
+            || self.cluster_version() >= 5 && who.is_some_and(is_exempt)
     }
 
     /// The number of sessions in all meetings.
@@ -212,6 +221,12 @@ impl State {
             name.clone_into(&mut participant.name);
         }
         participant.device = device.clone();
+        let is_second = device.is_second();
+        if is_second {
+            participant = self.joining_second_device(record, participant)?;
+        } else if device.owner.is_some() && self.needs_presenter_role(record, &participant) {
+            participant.role = Role::Presenter;
+        }
         // A new join restarts the time limit for connecting.
         participant.awaited_since = None;
         if participant.status == ParticipantStatus::Left {
@@ -220,7 +235,7 @@ impl State {
         }
         let leads = participant.role.can_moderate();
         let standing = Standing::of_record(self, record, &participant, email);
-        let is_new = !standing.is_welcome();
+        let is_new = !is_second && !standing.is_welcome();
         // The proposer may not have seen the change that makes admission necessary.
         let waits = match &device.owner {
             _ if self.cluster_version() < 5 => waits,
@@ -351,14 +366,19 @@ impl State {
         participant.lost = None;
         participant.hand_raised_at = None;
         participant.spotlighted_at = None;
-        participant.may_unmute = false;
+        (participant.may_unmute, participant.may_use_camera, participant.stage) = (false, false, None);
+        self.drop_stale_link(&mut participant);
         if is_visible {
             participant.left_at = Some(self.now);
         }
         if reason.is_some() {
             self.remove_stream_targets_of(&participant);
         }
+        let is_second = participant.device.is_second();
         self.put_participant(participant);
+        if is_second {
+            self.update_device_link(meeting, id);
+        }
         self.end_annotation(meeting, id);
         if reason.is_some() {
             // Delete unsent files, which hosts can't see but which would still count against the storage quota.
@@ -534,6 +554,8 @@ pub(crate) fn new_participant(
         succession: None,
         reverts_to: None,
         may_unmute: false,
+        may_use_camera: false,
+        stage: None,
         may_caption: false,
         muted: BTreeSet::new(),
         was_removed: false,

@@ -332,7 +332,8 @@ impl State {
         self.unless_ended(meeting)?;
         let poll = self.polls.get(&(meeting, id)).cloned().ok_or(PollRejection::NotFound)?;
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
-        if !super::participants::is_visible(voter) {
+        // A person has one vote, which their first device casts.
+        if !super::participants::is_visible(voter) || voter.device.is_second() {
             return Err(Rejection::NotConnected);
         }
         if poll.status != PollStatus::Open {

@@ -275,7 +275,8 @@ impl State {
             return Err(QuestionRejection::NotFound.into());
         }
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
-        if !super::participants::is_visible(voter) {
+        // A person has one vote, which their first device casts.
+        if !super::participants::is_visible(voter) || voter.device.is_second() {
             return Err(Rejection::NotConnected);
         }
         if self.has_voted_for_question(id, participant) != voted {

@@ -5,16 +5,18 @@
 //! `api/adr/0003-whiteboards.md` gives the reasons.
 
 pub(crate) mod rejection;
+pub(crate) mod slides;
 #[cfg(test)]
 pub(crate) mod tests;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use self::slides::NewSlide;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Source, UserId, Whiteboard,
-    WhiteboardElement, WhiteboardId,
+    Author, ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Slides, Source, StorageQuota,
+    UserId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
 use crate::state::features::privacy::erasure::is_forgotten;
 use crate::state::invariant::ensure;
@@ -76,6 +78,37 @@ pub enum WhiteboardCommand {
     Delete { meeting: MeetingId, whiteboard: WhiteboardId },
     /// Stores elements, skipping those that are not newer than the stored version.
     Draw { meeting: MeetingId, whiteboard: WhiteboardId, elements: Vec<DrawnElement> },
+    /// Creates a deck without pages. It is not shown yet.
+    CreateSlides {
+        meeting: MeetingId,
+        whiteboard: WhiteboardId,
+        name: Arc<str>,
+        /// The creator, if they are a participant.
+        creator: Option<ParticipantId>,
+        /// The breakout room in which the deck is created.
+        room: Option<RoomId>,
+    },
+    /// Adds the next page to a deck. Has no effect if the deck has that page.
+    AddSlide {
+        meeting: MeetingId,
+        whiteboard: WhiteboardId,
+        /// `None` for a host who has never joined.
+        uploader: Option<ParticipantId>,
+        slide: Arc<NewSlide>,
+        quota: StorageQuota,
+    },
+    /// Shows a page of a deck in the presenter's room, which lets attendees read it from then on.
+    ShowSlide {
+        meeting: MeetingId,
+        whiteboard: WhiteboardId,
+        /// `None` for the current page, or the first.
+        page: Option<u16>,
+        /// `None` for a host who has never joined.
+        presenter: Option<ParticipantId>,
+        /// Whether the deck may be hidden until now. A mere turn is refused then, so that a late key press does not
+        /// show the deck again.
+        opens: bool,
+    },
 }
 
 /// A version of an element.
@@ -93,7 +126,7 @@ pub struct DrawnElement {
 
 struct_layout!(Whiteboard { id, meeting, name, creator, created_at, annotates, is_shown, room, is_private } since 3 {
     named_by,
-} since 4 { changed_at, hidden_at });
+} since 4 { changed_at, hidden_at } since 5 { slides });
 struct_layout!(ElementVersion { number, nonce });
 struct_layout!(WhiteboardElement { version, author, content, revision } since 3 { editors });
 struct_layout!(DrawnElement { id, version, author, content } since 3 { editors });
@@ -102,6 +135,9 @@ enum_layout!(WhiteboardCommand {
     1 since 2: Update { meeting, whiteboard, name, is_shown, room },
     2 since 2: Delete { meeting, whiteboard },
     3 since 2: Draw { meeting, whiteboard, elements },
+    4 since 5: CreateSlides { meeting, whiteboard, name, creator, room },
+    5 since 5: AddSlide { meeting, whiteboard, uploader, slide, quota },
+    6 since 5: ShowSlide { meeting, whiteboard, page, presenter, opens },
 });
 
 impl FeatureCommand for WhiteboardCommand {
@@ -109,29 +145,38 @@ impl FeatureCommand for WhiteboardCommand {
         let (Self::Create { meeting, .. }
         | Self::Update { meeting, .. }
         | Self::Delete { meeting, .. }
-        | Self::Draw { meeting, .. }) = self;
+        | Self::Draw { meeting, .. }
+        | Self::CreateSlides { meeting, .. }
+        | Self::AddSlide { meeting, .. }
+        | Self::ShowSlide { meeting, .. }) = self;
         Some(*meeting)
     }
 
     /// Audited commands count as ordinary user actions: anyone who draws may use them.
     fn properties(&self) -> Properties<'_> {
         match self {
-            Self::Create { meeting, whiteboard, .. } => {
+            Self::Create { meeting, whiteboard, .. } | Self::CreateSlides { meeting, whiteboard, .. } => {
                 Properties::audited_in("whiteboard.create", *meeting).by_anyone().creates(whiteboard.uuid())
             }
-            Self::Update { meeting, .. } => Properties::audited_in("whiteboard.update", *meeting).by_anyone(),
+            Self::Update { meeting, .. } | Self::ShowSlide { meeting, opens: true, .. } => {
+                Properties::audited_in("whiteboard.update", *meeting).by_anyone()
+            }
             Self::Delete { meeting, .. } => {
                 Properties::audited_in("whiteboard.delete", *meeting).by_anyone().frees_space()
             }
-            Self::Draw { .. } => Properties::default(),
+            Self::Draw { .. } | Self::AddSlide { .. } | Self::ShowSlide { .. } => Properties::default(),
         }
     }
 
     /// [`Self::Draw`] stores what a node has already accepted and shown to others. That node calls
     /// [`State::check_new_content`] first.
     fn growth(&self) -> Option<Growth<'_>> {
-        let Self::Create { meeting, .. } = self else { return None };
-        Some(Growth::Content(*meeting))
+        match self {
+            Self::Create { meeting, .. } | Self::CreateSlides { meeting, .. } | Self::AddSlide { meeting, .. } => {
+                Some(Growth::Content(*meeting))
+            }
+            Self::Update { .. } | Self::Delete { .. } | Self::Draw { .. } | Self::ShowSlide { .. } => None,
+        }
     }
 
     fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
@@ -153,7 +198,29 @@ impl FeatureCommand for WhiteboardCommand {
                     named_by: by.filter(|_| annotates.is_none()).cloned(),
                     changed_at: None,
                     hidden_at: None,
+                    slides: None,
                 })
+            }
+            Self::CreateSlides { meeting, whiteboard, name, creator, room } => state.create_whiteboard(Whiteboard {
+                id: *whiteboard,
+                meeting: *meeting,
+                name: name.to_string(),
+                creator: *creator,
+                created_at: state.now,
+                annotates: None,
+                is_shown: false,
+                room: *room,
+                is_private: room.is_some(),
+                named_by: by.cloned(),
+                changed_at: None,
+                hidden_at: None,
+                slides: Some(Arc::new(Slides { owner: by.cloned(), ..Slides::default() })),
+            }),
+            Self::AddSlide { meeting, whiteboard, uploader, slide, quota } => {
+                state.add_slide(*meeting, *whiteboard, *uploader, slide, *quota)
+            }
+            Self::ShowSlide { meeting, whiteboard, page, presenter, opens } => {
+                state.show_slide(*meeting, *whiteboard, *page, *presenter, *opens)
             }
             Self::Update { meeting, whiteboard, name, is_shown, room } => {
                 state.update_whiteboard(*meeting, *whiteboard, name.as_deref(), by, *is_shown, *room)
@@ -210,10 +277,21 @@ impl WhiteboardSize {
 
 pub(crate) const HOOKS: Hooks = Hooks {
     // People can draw before they join. Drawings in held recordings stay.
-    erase_participant: |state, one| state.delete_drawings_of(one.meeting, one.id),
-    erase_author: |state, meeting, person| state.erase_whiteboard_names_of(meeting, |author| person.is_user(author)),
+    erase_participant: |state, one| {
+        state.delete_drawings_of(one.meeting, one.id);
+        state.erase_slides_of(one.meeting, one.id);
+    },
+    erase_author: |state, meeting, person| {
+        state.erase_whiteboard_names_of(meeting, |author| person.is_user(author));
+        state.erase_decks(meeting, |_, slides| slides.owner.as_ref().is_some_and(|owner| person.is_user(owner)));
+    },
     ..Hooks::NONE
 };
+
+/// A whiteboard after it is shown in a room.
+fn shown_in(whiteboard: Whiteboard, room: Option<RoomId>) -> Whiteboard {
+    Whiteboard { is_shown: true, room, is_private: whiteboard.is_private && whiteboard.room == room, ..whiteboard }
+}
 
 impl State {
     #[must_use]
@@ -226,7 +304,8 @@ impl State {
         self.whiteboards.prefixed(&meeting, None).map(|(_, whiteboard)| &**whiteboard)
     }
 
-    /// Whether a reader may see a whiteboard. `reader` is `None` for users who have never joined.
+    /// Whether a reader may see a whiteboard. `reader` is `None` for users who have never joined. A deck that was never
+    /// shown is only for those who may present it.
     #[must_use]
     pub fn is_whiteboard_visible_to(
         &self,
@@ -235,7 +314,9 @@ impl State {
         is_host: bool,
     ) -> bool {
         let has_been_in = |room| reader.is_some_and(|reader| self.may_read_room(whiteboard.meeting, reader, room));
-        is_host || whiteboard.room.filter(|_| whiteboard.is_private).is_none_or(has_been_in)
+        let is_released = whiteboard.slides.as_ref().is_none_or(|slides| slides.page > 0)
+            || reader.is_some_and(|reader| self.may_present(whiteboard, reader));
+        is_host || is_released && whiteboard.room.filter(|_| whiteboard.is_private).is_none_or(has_been_in)
     }
 
     /// The elements of a whiteboard by id, including deleted ones.
@@ -290,7 +371,8 @@ impl State {
         let meeting = new.meeting;
         // Only check the drawing permission if there is a creator. A host who never joined needs no permission.
         self.check_whiteboards_enabled(meeting)?;
-        new.creator.map_or(Ok(()), |creator| self.check_drawing(meeting, creator))?;
+        let check = if new.slides.is_some() { Self::check_presenting } else { Self::check_drawing };
+        new.creator.map_or(Ok(()), |creator| check(self, meeting, creator))?;
         if self.whiteboards.contains_key(&(meeting, new.id)) {
             return Err(Rejection::AlreadyExists);
         }
@@ -327,10 +409,10 @@ impl State {
         let name = name.filter(|_| old.annotates.is_none()).map_or_else(|| old.name.clone(), str::to_owned);
         let mut new = Whiteboard { name, ..Whiteboard::clone(&old) };
         match is_shown.filter(|_| old.annotates.is_none()) {
+            Some(true) if old.slides.is_some() => return Err(WhiteboardRejection::NotPresenter.into()),
             Some(true) => {
                 self.check_whiteboards_enabled(meeting)?;
-                let is_private = old.is_private && old.room == room;
-                (new.is_shown, new.room, new.is_private) = (true, room, is_private);
+                new = shown_in(new, room);
             }
             Some(false) if old.is_shown => (new.is_shown, new.hidden_at) = (false, self.time_of_change(meeting)),
             Some(false) | None => {}
@@ -340,14 +422,20 @@ impl State {
             new.named_by = by.cloned();
             new.changed_at = self.time_of_change(meeting);
         }
-        if (new.room, new.is_private) != (old.room, old.is_private) {
-            self.check_not_held(meeting, &*old)?;
-            self.check_not_frozen(meeting, &new)?;
-        }
+        self.check_change_of_room(&old, &new)?;
         if new != *old {
             self.put_whiteboard(new);
         }
         Ok(Applied::Done)
+    }
+
+    /// Checks that a whiteboard neither leaves the room of a held recording, nor enters that of one that has ended.
+    fn check_change_of_room(&self, old: &Whiteboard, new: &Whiteboard) -> Result<(), Rejection> {
+        if (new.room, new.is_private) == (old.room, old.is_private) {
+            return Ok(());
+        }
+        self.check_not_held(old.meeting, old)?;
+        self.check_not_frozen(new.meeting, new)
     }
 
     /// The whiteboard that annotates a participant's shared screen.
@@ -517,7 +605,7 @@ impl State {
             for element in theirs.map(|(element, _)| element.clone()).collect::<Vec<ElementId>>() {
                 self.erase_element(id, &element);
             }
-            if whiteboard.creator == Some(participant) {
+            if whiteboard.creator == Some(participant) && whiteboard.slides.is_none() {
                 let name = match (whiteboard.annotates, &whiteboard.named_by) {
                     (Some(_), _) => String::new(),
                     (None, Some(_)) => whiteboard.name.clone(),
@@ -542,6 +630,7 @@ impl State {
         let whiteboards: BTreeSet<WhiteboardId> = self.whiteboards.values().map(|one| one.id).collect();
         let has_orphan = self.whiteboard_elements.keys().any(|(whiteboard, _)| !whiteboards.contains(whiteboard));
         ensure(!has_orphan, || "elements belong to existing whiteboards".to_owned())?;
+        self.whiteboards.values().try_for_each(|one| self.check_deck(one))?;
         let shown = self.whiteboards.values().filter(|one| one.is_shown && one.annotates.is_none());
         let rooms: Vec<(MeetingId, Option<RoomId>)> = shown.map(|one| (one.meeting, one.room)).collect();
         ensure(rooms.iter().collect::<BTreeSet<_>>().len() == rooms.len(), || {

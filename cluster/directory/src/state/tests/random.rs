@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 
 use super::*;
-use crate::model::{MailId, MailStatus, Permission, PublishedTrack, Source};
+use crate::model::{MailId, MailStatus, Permission, PublishedTrack, Source, StageStatus};
 use crate::state::{Change, MeetingPatch, RowError, WebhookCommand};
 
 /// A command with ids from a small range, so that commands often refer to the same records.
@@ -212,7 +212,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         1 => (0..3_u128, 0..5_u128, 0..8_u8, any::<bool>())
             .prop_map(|(m, p, what, yes)| captions::any_command(m, p, what, yes)),
     ];
-    let upgrade = (2..=4_u8).prop_map(|version| Command::SetClusterVersion { version });
+    let upgrade = (2..=5_u8).prop_map(|version| Command::SetClusterVersion { version });
     let permission = prop::sample::select(Permission::ALL.to_vec());
     let permissions = (0..3_u128, permission, any::<bool>()).prop_map(|(m, permission, is_granted)| {
         let patch = MeetingPatch { permissions: [(permission, is_granted)].into(), ..MeetingPatch::default() };
@@ -234,6 +234,15 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
     let message = (0..3_u128, prop::sample::select(vec!["", "Soon"])).prop_map(|(m, text)| {
         Command::WriteToWaitingRoom { meeting: meeting(m), name: "Ada".to_owned(), text: text.into() }
     });
+    let stage = prop::option::of(prop::sample::select(vec![StageStatus::Invited, StageStatus::Accepted]));
+    let stage = (0..3_u128, 0..5_u128, stage).prop_map(|(m, p, stage)| webinars::set_stage(m, p, stage));
+    let devices = (0..3_u128, 0..5_u128, prop::sample::select(vec!["ada", "bob"]), any::<bool>()).prop_map(
+        |(m, p, owner, is_second)| {
+            second_device::join_device(m, p, owner, if is_second { Device::SECOND } else { "WHIP" })
+        },
+    );
+    let decks = (0..3_u128, prop::option::of(0..5_u128), 0..6_u8, 1..3_u16)
+        .prop_map(|(m, p, what, page)| slides::any_command(m, p, what, page));
     prop_oneof![
         40 => released_step(),
         2 => step_of(hands),
@@ -253,6 +262,9 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         2 => step_of(permissions),
         2 => step_of(dismissal),
         1 => step_of(message),
+        2 => step_of(stage),
+        2 => step_of(devices),
+        6 => step_of(decks),
     ]
 }
 

@@ -56,9 +56,10 @@ impl State {
             ContentKind::Attendance => self.attendees.prefixed(&id, None).next().is_some(),
             // A live occurrence continues the rows of these two kinds.
             ContentKind::Quality => !is_live(series) && self.quality.prefixed(&id, None).next().is_some(),
+            // The drawings on a deck stay resident like its pages, so that an erasure can delete all of it at once.
             ContentKind::Drawing(whiteboard) => {
                 !is_live(series)
-                    && self.whiteboard(id, *whiteboard).is_some_and(|one| !one.is_shown)
+                    && self.whiteboard(id, *whiteboard).is_some_and(|one| !one.is_shown && one.slides.is_none())
                     && self.elements(*whiteboard).next().is_some()
             }
         });

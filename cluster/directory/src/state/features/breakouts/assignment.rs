@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId};
+use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId, Source};
 use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
 use crate::state::{Applied, BreakoutRejection, LISTED_PARTICIPANTS_MAX, Rejection, State};
@@ -93,6 +93,7 @@ impl State {
         if !is_visible(&participant) {
             return Err(Rejection::NotConnected);
         }
+        let participant = self.leading_device(&participant).clone();
         if participant.room == room {
             return Ok(Applied::Done);
         }
@@ -165,11 +166,27 @@ impl State {
             self.delete_annotation(participant.meeting, participant.id);
         }
         let asked_for_help_at = participant.asked_for_help_at.filter(|_| participant.room == room);
-        self.put_and_notify(Participant { room, asked_for_help_at, ..participant });
+        let (returns, assigned_room) = (participant.room.is_some() && room.is_none(), participant.assigned_room);
+        let stays_behind = |one: &&Participant| (one.room, one.assigned_room) != (room, assigned_room);
+        let second =
+            self.linked_device(&participant).filter(|_| is_visible(&participant)).filter(stays_behind).cloned();
+        let moved = Participant { room, asked_for_help_at, ..participant };
+        if returns && self.meeting(moved.meeting).is_some_and(|meeting| self.enters_muted(meeting, &moved)) {
+            self.mute_and_notify(moved, &[Source::Microphone]);
+        } else {
+            self.put_and_notify(moved);
+        }
+        if let Some(second) = second {
+            self.put_in_room(Participant { assigned_room, ..second }, room);
+        }
     }
 
     /// Selects the room of a participant who joins or rejoins the meeting.
     pub(crate) fn place_arrival(&self, participant: &mut Participant) {
+        if let Some(first) = self.first_device_of(participant).filter(|first| is_visible(first)) {
+            (participant.room, participant.assigned_room) = (first.room, first.assigned_room);
+            return;
+        }
         let open = self.breakouts(participant.meeting).filter(|breakouts| breakouts.are_open());
         let Some(breakouts) = open else { return };
         if participant.assigned_room.is_none() && breakouts.assigns_latecomers && is_auto_assignable(participant) {
@@ -182,7 +199,8 @@ impl State {
 
 /// Whether a participant can be assigned to a room automatically.
 fn is_auto_assignable(participant: &Participant) -> bool {
-    !participant.role.can_moderate() && !DEVICES.contains(&participant.device.platform.as_str())
+    let device = &participant.device;
+    !participant.role.can_moderate() && !DEVICES.contains(&device.platform.as_str()) && !device.is_second()
 }
 
 /// The number of people who are assigned to each room.

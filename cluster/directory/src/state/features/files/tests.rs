@@ -15,7 +15,7 @@ fn file(n: u128) -> FileId {
     FileId::from_uuid(Uuid::from_u128(n))
 }
 
-fn object(n: u128, size: u64, nodes: &[u64]) -> Arc<StoredObject> {
+pub(crate) fn object(n: u128, size: u64, nodes: &[u64]) -> Arc<StoredObject> {
     let place = ObjectPlace::Nodes(nodes.iter().copied().map(NodeId::new).collect());
     Arc::new(StoredObject { id: ObjectId::from_uuid(Uuid::from_u128(n)), size, sha256: [1; 32], place })
 }

@@ -21,7 +21,19 @@ struct_layout!(Features {
     whiteboard_enabled,
     hand_raise_enabled,
 } since 2 { questions_disabled });
-enum_layout!(Permission { 0: ShareScreen, 1: Chat, 2: Unmute, 3: Rename, 4: React, 5: ShareFiles, 6: Draw, 7 since 2: Caption });
+enum_layout!(Permission {
+    0: ShareScreen,
+    1: Chat,
+    2: Unmute,
+    3: Rename,
+    4: React,
+    5: ShareFiles,
+    6: Draw,
+    7 since 2: Caption,
+    8 since 5: Camera,
+    9 since 5: JoinUnmuted,
+    10 since 5: SeeAttendees,
+});
 struct_layout!(RecordingConfig {
     auto_record,
     record_video,

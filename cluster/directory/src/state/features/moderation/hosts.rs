@@ -8,8 +8,8 @@
 use std::sync::Arc;
 
 use crate::model::{
-    Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Right, Role, Succession, Timestamp,
-    UserId, UserKind,
+    Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Permission, Right, Role,
+    Succession, Timestamp, UserId, UserKind,
 };
 use crate::state::{Applied, MeetingPatch, Rejection, State};
 
@@ -62,7 +62,9 @@ impl State {
         if before != role || participant.succession.is_some() || participant.reverts_to != reverts_to {
             let is_host = role == Role::Host && crate::state::features::participants::is_visible(&participant);
             let waits = participant.status == ParticipantStatus::Waiting;
-            self.put_and_notify(Participant { role, succession: None, reverts_to, ..participant });
+            let participant = Participant { role, succession: None, reverts_to, stage: None, ..participant };
+            self.put_and_notify(participant.clone());
+            self.update_device_roles(&record, &participant);
             if waits {
                 self.release_waiting(meeting);
             }
@@ -92,8 +94,12 @@ impl State {
     }
 
     /// Whether a participant can be acting host. That takes an account, and the right to host in the tenant's policy.
+    /// A webinar's attendees never can, because they would get all names.
     pub(crate) fn can_take_over(&self, one: &Participant) -> bool {
-        let is_allowed = |meeting: &Meeting| self.has_right(&meeting.tenant, one.user.as_ref(), Right::Host);
+        let is_allowed = |meeting: &Meeting| {
+            meeting.permits(one.assigned_role(), Permission::SeeAttendees)
+                && self.has_right(&meeting.tenant, one.user.as_ref(), Right::Host)
+        };
         can_host(one) && self.meeting(one.meeting).is_none_or(is_allowed)
     }
 

@@ -1,7 +1,8 @@
 //! The waiting room, muting, locking, pausing and recurring meetings.
 
 mod hosts;
-mod permissions;
+mod lectures;
+pub(crate) mod permissions;
 mod spotlight;
 
 use super::WAITING_GUESTS_MAX_V3;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use super::second_device::{FIRST_DEVICE, SECOND_DEVICE};
 use crate::model::{MeetingId, Participant, ParticipantId, ParticipantStatus};
 use crate::state::{Applied, Rejection, State};
 
@@ -12,7 +13,8 @@ use crate::state::{Applied, Rejection, State};
 pub const ATTRIBUTES_BYTES_MAX: usize = 1024;
 
 impl State {
-    /// Sets attributes of a participant. An attribute without a value is removed.
+    /// Sets attributes of a participant. An attribute without a value is removed. The links between a user's
+    /// devices can't be changed, and take none of the space.
     pub(crate) fn set_attributes(
         &mut self,
         meeting: MeetingId,
@@ -25,13 +27,15 @@ impl State {
             return Err(Rejection::ParticipantRemoved);
         }
         let mut attributes = participant.attributes.clone();
-        for (name, value) in changes {
+        let is_reserved = |name: &str| [FIRST_DEVICE, SECOND_DEVICE].contains(&name) && self.cluster_version() >= 5;
+        for (name, value) in changes.iter().filter(|(name, _)| !is_reserved(name)) {
             match value {
                 Some(value) => attributes.insert(name.clone(), value.clone()),
                 None => attributes.remove(name),
             };
         }
-        let bytes: usize = attributes.iter().map(|(name, value)| name.len() + value.len()).sum();
+        let own = attributes.iter().filter(|(name, _)| !is_reserved(name));
+        let bytes: usize = own.map(|(name, value)| name.len() + value.len()).sum();
         if bytes > ATTRIBUTES_BYTES_MAX {
             return Err(Rejection::TooLarge);
         }

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use crate::format::struct_layout;
 use crate::model::{
-    MeetingId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, RoomId, SessionId, Timestamp,
+    MeetingId, Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, RoomId, SessionId, StageStatus,
+    Timestamp,
 };
 use crate::state::State;
 
@@ -34,6 +35,10 @@ pub struct RosterEntry {
     pub is_guest: bool,
     /// See [`crate::model::Participant::may_unmute`].
     pub may_unmute: bool,
+    /// See [`crate::model::Participant::may_use_camera`].
+    pub may_use_camera: bool,
+    /// See [`crate::model::Participant::stage`].
+    pub stage: Option<StageStatus>,
     /// See [`crate::model::Participant::may_caption`].
     pub may_caption: bool,
     /// See [`crate::model::Participant::room`].
@@ -56,7 +61,7 @@ struct_layout!(RosterEntry { participant, name, role, session, tracks, reconnect
     room,
     assigned_room,
     asked_for_help_at,
-});
+} since 5 { may_use_camera, stage });
 
 impl RosterEntry {
     #[must_use]
@@ -75,6 +80,8 @@ impl RosterEntry {
             continues: participant.session.as_ref().and(participant.predecessor),
             is_guest: participant.account().is_none(),
             may_unmute: participant.may_unmute,
+            may_use_camera: participant.may_use_camera,
+            stage: participant.stage,
             may_caption: participant.may_caption,
             room: participant.room,
             assigned_room: participant.assigned_room,

@@ -25,7 +25,6 @@ impl State {
         if !is_live(record) {
             return Err(Rejection::MeetingNotLive);
         }
-        let full = self.connected_count(meeting) >= record.max_participants;
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
         self.place_of(participant).check_connection()?;
         if !self.is_current(node, node_epoch) {
@@ -37,8 +36,8 @@ impl State {
                 return if same { Ok(Applied::Done) } else { Err(Rejection::AlreadyExists) };
             }
             Some(_) => {}
-            None if full && !planted!(CapOutsideApply) => return Err(Rejection::MeetingFull),
-            None => {}
+            None if self.has_seat(record, Some(participant)) || planted!(CapOutsideApply) => {}
+            None => return Err(Rejection::MeetingFull),
         }
         let participant = Participant::clone(participant);
         let (tracks, opened_at) = (Vec::new(), self.now);
@@ -71,7 +70,7 @@ impl State {
         if !is_live(record) {
             return Err(Rejection::MeetingNotLive);
         }
-        let (features, most) = (record.features, record.max_participants);
+        let features = record.features;
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
         let admission = self.place_of(participant).check_connection().map_err(|rejection| {
             if rejection == Rejection::ParticipantRemoved { rejection } else { Rejection::NotConnected }
@@ -99,7 +98,7 @@ impl State {
             return Err(Rejection::NodeNotCurrent);
         }
         // The meeting may have filled up while the participant was away.
-        if open.is_none() && self.connected_count(meeting) >= most {
+        if open.is_none() && !self.has_seat(record, Some(participant)) {
             return Err(Rejection::MeetingFull);
         }
         session.tracks = by_source(&session.tracks);
@@ -129,10 +128,13 @@ impl State {
         if arrives {
             self.place_arrival(&mut participant);
         }
-        let host = participant.role == Role::Host;
+        let (host, is_second) = (participant.role == Role::Host, participant.device.is_second());
         // Apply pending mutes only to a resumed session. A new session has no tracks until its client publishes them.
         let muted = if predecessor.is_some() { self.mute_returned(&mut participant) } else { BTreeSet::new() };
         self.put_and_notify_muted(participant, muted);
+        if arrives && is_second {
+            self.update_device_link(meeting, id);
+        }
         if arrives {
             self.notify_of_participant(WebhookEvent::ParticipantJoined, meeting, id);
         }
@@ -196,14 +198,14 @@ impl State {
         tracks: &[PublishedTrack],
         client: Option<Arc<LiveKitClient>>,
     ) -> Result<Applied, Rejection> {
-        let features = self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?.features;
+        let record = self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?;
         let mut participant = self.participant(meeting, id).cloned().ok_or(Rejection::ParticipantNotFound)?;
         let open =
             participant.session.as_mut().filter(|open| open.id == session).ok_or(Rejection::SessionNotCurrent)?;
         if !self.is_current(open.node, open.node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
-        if tracks.iter().any(|track| !allows(features, track.source)) {
+        if tracks.iter().any(|track| !allows(record.features, track.source)) {
             return Err(Rejection::SourceNotAllowed);
         }
         let before = std::mem::replace(&mut open.tracks, by_source(tracks));
@@ -212,7 +214,13 @@ impl State {
         }
         let knows_all = participant.muted.is_empty();
         // On the first publish, apply the mutes that hosts issued while the client was away and may not know about.
-        let muted = if before.is_empty() { self.mute_returned(&mut participant) } else { BTreeSet::new() };
+        let mut muted = if before.is_empty() { self.mute_returned(&mut participant) } else { BTreeSet::new() };
+        if self.is_muted_on_entry(record, &participant)
+            && before.iter().all(|track| track.source.first() != Source::Microphone)
+            && self.mute_tracks(&mut participant, Source::Microphone, true)
+        {
+            muted.insert(Source::Microphone);
+        }
         participant.muted.clear();
         if participant.session.as_ref().is_none_or(|open| open.tracks != before) {
             self.put_and_notify_muted(participant, muted);

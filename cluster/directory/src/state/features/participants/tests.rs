@@ -3,7 +3,8 @@
 mod attributes;
 mod mute;
 mod presence;
-mod resume;
+pub(crate) mod resume;
+pub(crate) mod second_device;
 
 use std::sync::Arc;
 

@@ -114,10 +114,10 @@ impl<'c> Checks<'c> {
             Command::JoinMeeting { user, email, device, .. } => {
                 self.join(meeting, user.as_ref().or(device.owner.as_ref()), email.as_deref())
             }
-            Command::RejoinAsGuest { participant, .. } => {
+            Command::RejoinAsGuest { participant, device, .. } => {
                 let is_back =
                     self.state.participant(meeting.id, *participant).is_some_and(|one| self.state.was_admitted(one));
-                if is_back { Ok(()) } else { self.join(meeting, None, None) }
+                if is_back { Ok(()) } else { self.join(meeting, device.owner.as_ref(), None) }
             }
             Command::AddParticipants { people, .. } | Command::InviteByMail { people, .. } => {
                 people.iter().try_for_each(|invitee| self.invitee(meeting, invitee))
@@ -164,6 +164,8 @@ impl<'c> Checks<'c> {
             chat_history: patch.chat_history.unwrap_or(current.chat_history),
             recording_access: patch.recording_access.unwrap_or(current.recording_access),
             recording_enabled: patch.features.unwrap_or(meeting.features).recording_enabled,
+            attendee_permissions: current.attendee_permissions.changed(&patch.permissions),
+            max_participants: patch.max_participants.or(current.max_participants),
         };
         self.locks(wanted, Some(current))
     }

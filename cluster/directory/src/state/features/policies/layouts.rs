@@ -1,8 +1,28 @@
 //! The binary layouts of this feature's records.
 
+use std::collections::BTreeSet;
+
 use super::{PolicyCommand, StoredPolicy};
-use crate::format::{enum_layout, struct_layout};
-use crate::model::{LockableSetting, MeetingDefaults, Policy, RetentionDays, Right, RoleRights};
+use crate::format::examples::Examples;
+use crate::format::{Decoder, Encoder, FormatError, Layout, enum_layout, struct_layout};
+use crate::model::{
+    AttendeePermissions, LockableSetting, MeetingDefaults, Permission, Policy, RetentionDays, Right, RoleRights,
+};
+
+/// Laid out like the denied permissions of a meeting.
+impl Layout for AttendeePermissions {
+    fn encode(&self, to: &mut Encoder) {
+        self.denied().collect::<BTreeSet<Permission>>().encode(to);
+    }
+
+    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
+        BTreeSet::<Permission>::decode(from).map(Self::denying)
+    }
+
+    fn example(_: &mut Examples) -> Self {
+        Self::denying([Permission::Chat, Permission::SeeAttendees])
+    }
+}
 
 enum_layout!(Right {
     0 since 4: Host,
@@ -16,6 +36,7 @@ enum_layout!(Right {
     8 since 4: Stream,
     9 since 5: SearchUsers,
     10 since 5: EraseSelf,
+    11 since 5: RenameSelf,
 });
 enum_layout!(LockableSetting {
     0 since 4: WaitingRoomEnabled,
@@ -24,6 +45,8 @@ enum_layout!(LockableSetting {
     3 since 4: ChatHistory,
     4 since 4: RecordingAccess,
     5 since 4: RecordingEnabled,
+    6 since 5: MaxParticipants,
+    7 since 5: Attendees(permission),
 });
 struct_layout!(RoleRights { role, rights });
 struct_layout!(MeetingDefaults {
@@ -33,7 +56,7 @@ struct_layout!(MeetingDefaults {
     chat_history,
     recording_access,
     recording_enabled,
-});
+} since 5 { attendee_permissions, max_participants });
 struct_layout!(RetentionDays { meeting_days, occurrence_days, recording_days });
 struct_layout!(Policy {
     roles,

@@ -4,9 +4,9 @@
 //! settings that are in force, and readers need not know about policies.
 
 use crate::model::{
-    Features, Meeting, MeetingDefaults, MeetingId, MeetingStatus, MeetingType, Participant, Policy, Recording,
-    RecordingAccess, RecordingConfig, RecordingId, RecordingShare, Right, Role, ShareAudience, TenantId, UserId,
-    UserKind,
+    AttendeePermissions, Features, Meeting, MeetingDefaults, MeetingId, MeetingStatus, MeetingType, Participant,
+    Permission, Policy, Recording, RecordingAccess, RecordingConfig, RecordingId, RecordingShare, Right, Role,
+    ShareAudience, TenantId, UserId, UserKind,
 };
 use crate::state::features::moderation::hosts::leads;
 use crate::state::features::participants::is_visible;
@@ -14,7 +14,7 @@ use crate::state::index::is_live;
 use crate::state::{EventKind, MeetingPatch, NewMeeting, PolicyRejection, Secret, State};
 
 impl NewMeeting {
-    pub(super) const fn lockable_settings(&self) -> MeetingDefaults {
+    pub(super) fn lockable_settings(&self) -> MeetingDefaults {
         MeetingDefaults {
             waiting_room_enabled: self.waiting_room_enabled,
             guests_allowed: self.guests_allowed,
@@ -22,6 +22,8 @@ impl NewMeeting {
             chat_history: self.chat_history,
             recording_access: self.recording_access,
             recording_enabled: self.features.recording_enabled,
+            attendee_permissions: AttendeePermissions::denying(self.denied.iter().copied()),
+            max_participants: Some(self.max_participants),
         }
     }
 }
@@ -34,11 +36,16 @@ impl State {
         self.fitted(tenant, creator, defaults.unwrap_or_default())
     }
 
-    /// Applies the defaults to a meeting whose settings no host has chosen, where they are stricter.
+    /// Applies the defaults to a meeting whose settings no host has chosen, where they are stricter. Only a lock
+    /// lowers the participant limit, since an application's rooms have none unless it sets one.
     #[must_use]
     pub fn with_meeting_defaults(&self, new: NewMeeting) -> NewMeeting {
-        let values = new.lockable_settings().within(self.meeting_defaults(&new.tenant, &new.creator));
+        let max_participants = self.policy(&new.tenant).and_then(|policy| policy.limits().max_participants);
+        let defaults = MeetingDefaults { max_participants, ..self.meeting_defaults(&new.tenant, &new.creator) };
+        let values = new.lockable_settings().within(compatible(defaults, new.e2ee));
         NewMeeting {
+            denied: values.attendee_permissions.denied().collect(),
+            max_participants: values.max_participants.unwrap_or(new.max_participants),
             waiting_room_enabled: values.waiting_room_enabled,
             guests_allowed: values.guests_allowed,
             private_chat: values.private_chat,
@@ -77,10 +84,13 @@ impl State {
         self.attendee_access(recording, meeting) == RecordingAccess::Hosts
     }
 
-    /// Adapts a policy's values to a meeting's creator. An application's room has no host who could admit anyone.
+    /// Adapts a policy's values to a meeting's creator. An application's room has no host who could admit anyone, and its
+    /// tokens decide what each person may do.
     pub(super) fn fitted(&self, tenant: &TenantId, creator: &UserId, values: MeetingDefaults) -> MeetingDefaults {
+        let has_host = creator.kind() != UserKind::Application;
         MeetingDefaults {
-            waiting_room_enabled: values.waiting_room_enabled && creator.kind() != UserKind::Application,
+            waiting_room_enabled: values.waiting_room_enabled && has_host,
+            attendee_permissions: if has_host { values.attendee_permissions } else { AttendeePermissions::default() },
             guests_allowed: values.guests_allowed && self.creator_has_right(tenant, creator, Right::AdmitGuests),
             ..values
         }
@@ -140,7 +150,7 @@ impl State {
         let Meeting { tenant, creator, .. } = meeting;
         let limits = self.policy(tenant).map(Policy::limits).unwrap_or_default();
         let current = MeetingDefaults::of(meeting);
-        let values = current.within(self.fitted(tenant, creator, limits));
+        let values = current.within(compatible(self.fitted(tenant, creator, limits), meeting.e2ee));
         let auto_record = meeting.recording.auto_record && self.creator_has_right(tenant, creator, Right::Record);
         if values == current && auto_record == meeting.recording.auto_record {
             return;
@@ -153,9 +163,11 @@ impl State {
             recording_access: Some(values.recording_access),
             features: Some(Features { recording_enabled: values.recording_enabled, ..meeting.features }),
             recording: Some(RecordingConfig { auto_record, ..meeting.recording.clone() }),
+            permissions: values.attendee_permissions.denied().map(|permission| (permission, false)).collect(),
+            max_participants: values.max_participants,
             ..MeetingPatch::default()
         };
-        // This can't be rejected: it changes no text, and neither encryption nor the size of the meeting.
+        // This can't be rejected: it changes no text, and nothing that encryption rules out.
         let _ = self.update_meeting(meeting.id, &patch, None);
     }
 
@@ -167,7 +179,8 @@ impl State {
         for before in unfit.cloned().collect::<Vec<Participant>>() {
             if let Some(after) = demoted(meeting, &before).filter(|after| *after != before) {
                 needs_successor |= leads(&before) && is_visible(&before);
-                self.put_and_notify(after);
+                self.put_and_notify(after.clone());
+                self.update_device_roles(meeting, &after);
             }
         }
         if needs_successor {
@@ -208,6 +221,14 @@ impl State {
             self.remove_maker(Secret::Share { meeting, recording });
         }
     }
+}
+
+/// A policy's values without the one that an encrypted meeting can't take: it can't be a webinar.
+const fn compatible(mut values: MeetingDefaults, is_encrypted: bool) -> MeetingDefaults {
+    if is_encrypted {
+        values.attendee_permissions = values.attendee_permissions.with(Permission::SeeAttendees, true);
+    }
+    values
 }
 
 /// The record of a participant who may not host. The creator must stay able to delete the meeting, so they lose their

@@ -141,7 +141,8 @@ impl State {
             }
             self.delete_questions_of(meeting, participant.id);
         }
-        if self.erase_texts_of_polls(meeting) || !erased.is_empty() {
+        let had_decks = self.erase_released_decks(meeting);
+        if self.erase_texts_of_polls(meeting) || had_decks || !erased.is_empty() {
             self.forgot_at = self.revision;
         }
     }

@@ -192,7 +192,7 @@ impl State {
             let drawers = elements.flat_map(|element| element.editors.iter().copied().chain(element.author));
             let uploaders = self.images_of(whiteboard).map(|file| file.participant);
             let namer = whiteboard.named_by.as_ref().and_then(|user| Some(self.participant_of(meeting, user)?.id));
-            let people = drawers.chain(uploaders).chain(whiteboard.creator).chain(namer);
+            let people = drawers.chain(uploaders).chain(whiteboard.creator).chain(namer).chain(whiteboard.presenter());
             inventory.add(ends.of_whiteboard(self, whiteboard), Item::Whiteboard(whiteboard.id), people);
         }
         inventory.need(NEVER, self.files(meeting).filter(|file| file.is_unsent()).map(|file| file.participant));

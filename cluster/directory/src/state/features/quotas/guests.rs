@@ -112,7 +112,7 @@ impl Ledger {
             questions: |_, one| [one.participant, one.answered_by, one.anonymous_asker].into_iter().flatten().collect(),
             question_votes: |(_, who), ()| vec![*who],
             files: |_, one| vec![one.participant],
-            whiteboards: |_, one| one.creator.into_iter().chain(one.annotates).collect(),
+            whiteboards: |_, one| [one.creator, one.annotates, one.presenter()].into_iter().flatten().collect(),
             whiteboard_elements: |_, one| [one.author.as_slice(), &one.editors].concat(),
             breakout_visits: |((_, who), _), _| vec![*who],
             recordings: |_, one| one.started_by.into_iter().collect(),

@@ -14,13 +14,13 @@ fn live(people: u128) -> Log {
 }
 
 /// Changes a permission of all attendees.
-fn permit(log: &mut Log, permission: Permission, is_granted: bool) {
+pub(crate) fn permit(log: &mut Log, permission: Permission, is_granted: bool) {
     let permissions = BTreeMap::from([(permission, is_granted)]);
     let patch = Arc::new(MeetingPatch { permissions, ..MeetingPatch::default() });
     assert_eq!(log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None }), Applied::Done);
 }
 
-fn publish(log: &mut Log, n: u128, tracks: &[(Source, bool)]) -> Applied {
+pub(crate) fn publish(log: &mut Log, n: u128, tracks: &[(Source, bool)]) -> Applied {
     log.run(Command::PublishTracks {
         meeting: meeting(1),
         participant: person(n),
@@ -29,7 +29,7 @@ fn publish(log: &mut Log, n: u128, tracks: &[(Source, bool)]) -> Applied {
     })
 }
 
-fn tracks(log: &Log, n: u128) -> Vec<(Source, bool)> {
+pub(crate) fn tracks(log: &Log, n: u128) -> Vec<(Source, bool)> {
     let session = log.state.participant(meeting(1), person(n)).expect("known").session.clone().expect("connected");
     session.tracks.iter().map(|track| (track.source, track.muted)).collect()
 }
@@ -46,7 +46,7 @@ fn mute(log: &mut Log, people: Option<&[u128]>, muted: bool) {
 }
 
 /// The mute requests that the last log entry sent to a participant, as `(source, muted)` pairs.
-fn asked(log: &Log, n: u128) -> Vec<(Source, bool)> {
+pub(crate) fn asked(log: &Log, n: u128) -> Vec<(Source, bool)> {
     let mut asked = Vec::new();
     for event in log.last_events() {
         if let EventKind::MuteRequested { participant, source, muted, .. } = event
@@ -58,8 +58,8 @@ fn asked(log: &Log, n: u128) -> Vec<(Source, bool)> {
     asked
 }
 
-const ON: [(Source, bool); 1] = [(Source::Microphone, false)];
-const OFF: [(Source, bool); 1] = [(Source::Microphone, true)];
+pub(crate) const ON: [(Source, bool); 1] = [(Source::Microphone, false)];
+pub(crate) const OFF: [(Source, bool); 1] = [(Source::Microphone, true)];
 
 #[test]
 fn attendees_speak_only_when_a_host_lets_them() {

@@ -1,0 +1,212 @@
+//! Decks of slides.
+
+use super::NewSlide;
+use crate::model::{Permission, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, StorageQuota, Whiteboard, WhiteboardId};
+use crate::state::features::moderation::tests::permissions::permit;
+use crate::state::tests::*;
+use crate::state::{RecordingRejection, WhiteboardCommand, WhiteboardRejection};
+
+/// The id of the deck in a meeting. The ids of its files are derived from it, and differ from those in other tests.
+const fn deck_in(m: u128) -> WhiteboardId {
+    WhiteboardId::from_uuid(Uuid::from_u128((m + 1) << 32))
+}
+
+fn create(m: u128, creator: Option<u128>) -> Command {
+    let (meeting, name, creator) = (meeting(m), "Lecture".into(), creator.map(person));
+    Command::Whiteboard(WhiteboardCommand::CreateSlides { meeting, whiteboard: deck_in(m), name, creator, room: None })
+}
+
+fn page(page: u16, pages: u16) -> NewSlide {
+    let slide = Slide { width: 1_600, height: 900, text: format!("Secret {page}") };
+    let [small, large] = [(100, 10), (200, 20)].map(|(id, size)| files::object(id + u128::from(page), size, &[1]));
+    NewSlide { page, pages, slide, media_type: "image/webp".to_owned(), small, large }
+}
+
+fn add_within(m: u128, uploader: Option<u128>, slide: NewSlide, quota: StorageQuota) -> Command {
+    let (meeting, uploader, slide) = (meeting(m), uploader.map(person), Arc::new(slide));
+    Command::Whiteboard(WhiteboardCommand::AddSlide { meeting, whiteboard: deck_in(m), uploader, slide, quota })
+}
+
+fn add(slide: NewSlide) -> Command {
+    add_within(1, None, slide, files::NO_LIMIT)
+}
+
+fn show(m: u128, presenter: Option<u128>, page: Option<u16>, opens: bool) -> Command {
+    let (meeting, presenter) = (meeting(m), presenter.map(person));
+    Command::Whiteboard(WhiteboardCommand::ShowSlide { meeting, whiteboard: deck_in(m), page, presenter, opens })
+}
+
+fn set_shown(m: u128, is_shown: bool) -> Command {
+    let (meeting, is_shown) = (meeting(m), Some(is_shown));
+    Command::Whiteboard(WhiteboardCommand::Update { meeting, whiteboard: deck_in(m), name: None, is_shown, room: None })
+}
+
+fn delete(m: u128) -> Command {
+    Command::Whiteboard(WhiteboardCommand::Delete { meeting: meeting(m), whiteboard: deck_in(m) })
+}
+
+/// A command for random tests.
+pub(crate) fn any_command(m: u128, p: Option<u128>, what: u8, number: u16) -> Command {
+    match what {
+        0 => create(m, p),
+        1 | 2 => add_within(m, p, page(number, 2), files::NO_LIMIT),
+        3 | 4 => show(m, p, Some(number), what == 3),
+        _ if number == 1 => set_shown(m, false),
+        _ => delete(m),
+    }
+}
+
+/// A meeting in which Bob has added a deck of three pages, as this participant.
+fn with_deck(creator: Option<u128>) -> Log {
+    let mut log = Log::denying(&[Permission::Draw, Permission::ShareFiles]);
+    assert_eq!(log.run_for(webhooks::author("bob", 1), create(1, creator)), Applied::Done);
+    for n in 1..=3 {
+        assert_eq!(log.run(add_within(1, creator, page(n, 3), files::NO_LIMIT)), Applied::Done);
+    }
+    log
+}
+
+fn deck(log: &Log) -> &Whiteboard {
+    log.state.whiteboard(meeting(1), deck_in(1)).expect("it exists")
+}
+
+fn is_gone(log: &Log) -> bool {
+    let files = log.state.files(meeting(1)).count();
+    log.state.whiteboard(meeting(1), deck_in(1)).is_none() && files == 0 && log.state.storage_use(meeting(1)).bytes == 0
+}
+
+#[test]
+fn pages_are_added_in_order_and_a_repeated_one_changes_nothing() {
+    let mut log = Log::denying(&[]);
+    log.run(create(1, None));
+    let out_of_order = refused(WhiteboardRejection::OutOfOrder.into());
+    assert_eq!(log.run(add(page(2, 3))), out_of_order);
+    assert_eq!(log.run(add(page(1, 3))), Applied::Done);
+    assert_eq!(log.run(add(page(2, 4))), out_of_order, "it is from another document");
+    assert_eq!(log.run(add(NewSlide { page: 1, ..page(2, 3) })), Applied::Done);
+    let stored = [SlideSize::Small, SlideSize::Large]
+        .map(|size| log.state.slide(deck(&log), 1, size).map(|(_, slide, object)| (slide.text.as_str(), object.size)));
+    assert_eq!(stored, [Some(("Secret 1", 10)), Some(("", 20))]);
+    assert_eq!(log.state.storage_use(meeting(1)).bytes, 30);
+}
+
+#[test]
+fn pages_beyond_a_limit_or_the_quota_are_refused() {
+    let mut log = Log::denying(&[]);
+    log.run(create(1, None));
+    let first = || page(1, 3);
+    for slide in [
+        page(0, 3),
+        page(4, 3),
+        page(1, SLIDES_MAX + 1),
+        NewSlide { slide: Slide { text: "a".repeat(SLIDE_TEXT_MAX + 1), ..first().slide }, ..first() },
+        NewSlide { slide: Slide { height: 0, ..first().slide }, ..first() },
+        NewSlide { small: files::object(1, SlideSize::Small.bytes_max() + 1, &[1]), ..first() },
+    ] {
+        assert_eq!(log.run(add(slide)), refused(Rejection::TooLarge));
+    }
+    let quota = StorageQuota { per_meeting: 29, per_tenant: 0 };
+    assert_eq!(log.run(add_within(1, None, first(), quota)), refused(Rejection::MeetingStorageFull { limit: 29 }));
+}
+
+#[test]
+fn hosts_presenters_and_a_creator_who_may_share_can_present() {
+    let mut log = with_deck(Some(2));
+    let allowed = |log: &Log| [1, 2, 3].map(|n| log.state.may_present(deck(log), person(n)));
+    assert_eq!(allowed(&log), [true, true, false]);
+    let refusal = refused(WhiteboardRejection::NotPresenter.into());
+    for command in
+        [show(1, Some(3), None, true), add_within(1, Some(3), page(1, 3), files::NO_LIMIT), set_shown(1, true)]
+    {
+        assert_eq!(log.run(command), refusal);
+    }
+    permit(&mut log, Permission::ShareScreen, false);
+    log.assign_role(3, Role::Presenter);
+    assert_eq!(allowed(&log), [true, false, true]);
+    log.close(3, true);
+    assert_eq!(allowed(&log), [true, false, false], "a presenter has to be in the call");
+    log.run(delete(1));
+    assert_eq!(
+        log.run(create(1, Some(2))),
+        refused(Rejection::PermissionDenied { permission: Permission::ShareScreen })
+    );
+}
+
+#[test]
+fn an_acting_host_cannot_present_the_hosts_deck() {
+    let mut log = with_deck(None);
+    log.close(1, true);
+    assert_eq!(log.member(2).role, Role::CoHost);
+    assert_eq!(log.run(show(1, Some(2), None, true)), refused(WhiteboardRejection::NotPresenter.into()));
+}
+
+#[test]
+fn attendees_get_only_the_pages_that_were_shown_and_none_as_a_file() {
+    let mut log = with_deck(Some(2));
+    let readers = |log: &Log| [2, 3].map(|n| log.state.is_whiteboard_visible_to(deck(log), Some(person(n)), false));
+    assert_eq!(readers(&log), [true, false]);
+    log.run(show(1, Some(2), None, true));
+    log.run(show(1, Some(2), Some(3), false));
+    assert_eq!(log.run(show(1, Some(2), Some(4), false)), refused(WhiteboardRejection::NoSuchPage.into()));
+    assert_eq!(readers(&log), [true; 2]);
+    assert_eq!(deck(&log).slides.as_ref().map(|slides| (slides.page, slides.shown.clone())), Some((3, [1, 3].into())));
+    assert!(!log.state.files(meeting(1)).any(|file| log.state.is_file_visible_to(file, Some(person(2)), true)));
+}
+
+#[test]
+fn a_turn_neither_shows_a_hidden_deck_nor_reaches_another_room() {
+    let mut log = with_deck(Some(2));
+    let not_shown = refused(WhiteboardRejection::NotShown.into());
+    log.run(show(1, Some(1), Some(2), true));
+    breakouts::visit_room(&mut log, 1, 2, "Group");
+    assert_eq!(log.run(show(1, Some(2), Some(3), false)), not_shown);
+    log.run(set_shown(1, false));
+    assert_eq!(log.run(show(1, Some(1), Some(3), false)), not_shown);
+    log.run(show(1, Some(1), None, true));
+    assert_eq!(deck(&log).slides.as_ref().map(|slides| slides.page), Some(2), "it opens where it was");
+}
+
+#[test]
+fn a_turn_from_a_second_device_counts_as_its_users_own() {
+    let mut log = with_deck(None);
+    second_device::connect_device(&mut log, 4, "ada", Device::SECOND);
+    assert_eq!(log.run(show(1, Some(4), None, true)), Applied::Done);
+    assert_eq!(deck(&log).presenter(), Some(person(1)));
+}
+
+#[test]
+fn deleting_a_deck_or_erasing_whoever_added_it_frees_its_storage() {
+    let forget = || privacy::identity::forget("bob");
+    for (creator, command) in [(Some(2), delete(1)), (Some(2), forget()), (None, forget())] {
+        let mut log = with_deck(creator);
+        assert_eq!(log.run(command), Applied::Done);
+        assert!(is_gone(&log), "{creator:?}");
+    }
+}
+
+#[test]
+fn erasing_someone_who_helped_with_a_deck_leaves_it_whole() {
+    let mut log = Log::denying(&[]);
+    log.assign_role(2, Role::CoHost);
+    log.run(create(1, Some(1)));
+    log.run(add_within(1, Some(2), page(1, 1), files::NO_LIMIT));
+    log.run(show(1, Some(2), None, true));
+    log.run(privacy::identity::forget("bob"));
+    assert_eq!((deck(&log).presenter(), log.state.files(meeting(1)).count()), (None, 2));
+}
+
+#[test]
+fn a_held_deck_outlasts_its_owners_erasure_until_the_release() {
+    for creator in [Some(2), None] {
+        let mut log = with_deck(creator);
+        log.run(recordings::start(1, 1, None));
+        log.stop_recording(1);
+        log.run(recordings::hold(1, true));
+        assert_eq!(log.run(add(page(1, 3))), refused(RecordingRejection::Held.into()));
+        log.run(privacy::identity::forget("bob"));
+        let left = format!("{:?}", log.state);
+        assert!(left.contains("Secret 3") && !left.contains("bob") && !left.contains("Lecture"), "{left}");
+        log.run(recordings::hold(1, false));
+        assert!(is_gone(&log) && log.state.forgot_at() == log.index);
+    }
+}

@@ -1,0 +1,76 @@
+//! Slides. A deck is a whiteboard with pages under its drawings, and each page is a pair of image files.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use super::{FileId, ParticipantId, UserId, WhiteboardId};
+
+/// The maximum number of pages in a deck.
+pub const SLIDES_MAX: u16 = 200;
+
+/// The maximum size of a page's text, in bytes.
+pub const SLIDE_TEXT_MAX: usize = 4_000;
+
+/// The long side of a page, in whiteboard units.
+pub const SLIDE_SIDE: u16 = 1_600;
+
+/// The distance from one page's top to the next, in whiteboard units. The gap keeps drawings off the other pages.
+pub const SLIDE_PITCH: u32 = 4_000;
+
+/// The state of a deck. Pages are counted from 1.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct Slides {
+    /// The number of pages in the document; 0 until the first is added.
+    pub pages: u16,
+    /// The pages up to this one are stored.
+    pub ready: u16,
+    /// The current page; 0 until the deck is first shown.
+    pub page: u16,
+    /// The pages that have been shown. Attendees can read only these.
+    pub shown: BTreeSet<u16>,
+    /// Who last showed the deck or turned a page. Their consent decides whether the page is recorded and streamed.
+    pub presenter: Option<ParticipantId>,
+    /// The user who added the deck. It is erased with them, even if someone else has renamed it.
+    pub owner: Option<UserId>,
+    /// Whether its owner was erased, so that only a hold keeps it.
+    pub is_erased: bool,
+}
+
+/// A page of a deck.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Slide {
+    /// The width in whiteboard units.
+    pub width: u16,
+    /// The height in whiteboard units.
+    pub height: u16,
+    /// The text, for screen readers. Only the small image's file has it.
+    pub text: String,
+}
+
+/// One of the two images of a page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum SlideSize {
+    /// Loads quickly, and is used in recordings, streams and exports.
+    Small,
+    /// For screens with a high resolution.
+    Large,
+}
+
+impl SlideSize {
+    /// The maximum size of the image, in bytes.
+    #[must_use]
+    pub const fn bytes_max(self) -> u64 {
+        match self {
+            Self::Small => 240_000,
+            Self::Large => 2_000_000,
+        }
+    }
+}
+
+/// The file with a page's image. The id is derived, so that a page is found without an index.
+#[must_use]
+pub fn slide_file(deck: WhiteboardId, page: u16, size: SlideSize) -> FileId {
+    let number = 2 * u128::from(page) + u128::from(size == SlideSize::Large);
+    FileId::from_uuid(Uuid::from_u128(deck.uuid().as_u128() ^ number))
+}

@@ -1,0 +1,32 @@
+//! Webinars: meetings whose attendees are not shown to each other unless they are on stage.
+
+use super::{Participant, Role};
+
+/// How far an attendee has come on the way to the stage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StageStatus {
+    /// A host has invited them. That alone reveals them to nobody.
+    Invited,
+    /// They have accepted, and may use their microphone and camera.
+    Accepted,
+}
+
+impl Participant {
+    /// Whether a webinar's attendees see them.
+    #[must_use]
+    pub fn is_on_stage(&self) -> bool {
+        self.role != Role::Attendee
+            || self.stage == Some(StageStatus::Accepted)
+            || self.spotlighted_at.is_some()
+            || self.session.as_ref().is_some_and(|open| open.tracks.iter().any(|track| !track.muted))
+    }
+
+    /// Whether a webinar shows them to `reader`; `None` is someone without a record. People in the same breakout room
+    /// see each other, since a host has put them there to talk.
+    #[must_use]
+    pub fn is_shown_to(&self, reader: Option<&Self>) -> bool {
+        self.role != Role::Attendee
+            || reader.is_some_and(|one| one.role != Role::Attendee || one.id == self.id)
+            || self.room == reader.and_then(|one| one.room) && (self.room.is_some() || self.is_on_stage())
+    }
+}
