@@ -2,6 +2,7 @@
   // The notices that need attention until they are resolved.
   import { canModerate } from '@plenary/client';
 
+  import HelpRequest from '../features/breakouts/HelpRequest.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
   import HostPrompts from '../features/moderation/HostPrompts.svelte';
   import ConsentQuestion from '../features/recordings/ConsentQuestion.svelte';
@@ -52,7 +53,7 @@
   showsPeople={call.openPanel === 'people'}
   onshowpeople={() => (call.openPanel = 'people')}
 />
-{#if parts}<parts.HelpRequest {breakouts} {roster} />{/if}
+<HelpRequest {breakouts} {roster} />
 <ScreenErrorBanner {devices} />
 <MismatchBanner encryption={call.encryption} roster={call.roster} onopen={() => (call.openDialog = 'encryption')} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

@@ -3,7 +3,6 @@ import { leftOutText, otherDeviceText } from '../../features/participants/en-liv
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
-export { default as HelpRequest } from '../../features/breakouts/HelpRequest.svelte';
 export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
 export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
