@@ -7,7 +7,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod choice;
-mod clients;
+pub(crate) mod clients;
 mod commands;
 mod facts;
 mod node;
@@ -47,6 +47,12 @@ async fn play(kind: Kind, seed: u64) -> Outcome {
     let (mut random, mut school) = (Rng::with_seed(seed * 3 + kind as u64), School::new(kind).await?);
     if kind != Kind::PersonalRoom && seed % 2 == 1 {
         school.play(Step::Set(Limit::WaitingRoom)).await?;
+    }
+    // Chance would seldom make a webinar.
+    if kind != Kind::PersonalRoom && seed % 3 == 2 {
+        for limit in [Limit::HiddenAttendees, Limit::NoMicrophone, Limit::NoCamera] {
+            school.take(Step::Set(limit)).await?;
+        }
     }
     for _ in 0..STEPS {
         school.play(choice::any_step(&school.facts, &mut random)).await?;

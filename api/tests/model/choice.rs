@@ -15,8 +15,9 @@ fn choose(candidates: impl Iterator<Item = Candidate>, random: &mut Rng) -> Step
 }
 
 pub(crate) fn any_step(facts: &Facts, random: &mut Rng) -> Step {
-    let personal =
-        Person::ALL.into_iter().flat_map(|who| [in_call(facts, who), invitations(facts, who), of_user(facts, who)]);
+    let personal = Person::ALL
+        .into_iter()
+        .flat_map(|who| [in_call(facts, who), of_attendee(facts, who), invitations(facts, who), of_user(facts, who)]);
     choose(personal.flatten().chain(of_meeting(facts)), random)
 }
 
@@ -80,7 +81,11 @@ fn of_meeting(facts: &Facts) -> Vec<Candidate> {
     ];
     // Only a tour sets a password, since each probe then pays for a hash.
     for limit in Limit::ALL.into_iter().filter(|limit| *limit != Limit::Password) {
-        steps.push((if meeting.has(limit) { Step::Lift(limit) } else { Step::Set(limit) }, 3, !is_room && !has_ended));
+        let step = if meeting.has(limit) { Step::Lift(limit) } else { Step::Set(limit) };
+        let is_about_names = limit == Limit::HiddenAttendees;
+        let weight = if limit.permission().is_some() && !is_about_names { 1 } else { 3 };
+        // That switch neither deposes nor appoints an acting host, which the rules don't follow.
+        steps.push((step, weight, !is_room && !has_ended && (!is_about_names || has_host || !is_live)));
     }
     steps
 }
@@ -136,6 +141,7 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
         facts.credentials.iter().any(|one| one.secret == Secret::WatchLink(facts.current()) && facts.is_valid(one));
     let streams = is_present && facts.may_stream(who, meeting);
     let is_listed = meeting.blocked.contains(&who) && !who.is_anonymous() && meeting.has_seen(who);
+    let may_write = facts.is_free_of(who, meeting, Limit::NoChat) == Some(true);
     let mut steps = vec![
         (Step::Leave(who), 6, is_present || waits || has_device || call.held.contains(&who)),
         (Step::Admit(who), 10, waits),
@@ -145,7 +151,7 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
         (Step::Unblock(who), 6, is_listed && meeting.status != Status::Ended),
         (Step::Promote(who), 3, can_get_role && !moderates && facts.has_right(who, "host")),
         (Step::Demote(who), 4, can_get_role && moderates),
-        (Step::Write(who), 15, is_present && who != Person::AppUser),
+        (Step::Write(who), 15, is_present && may_write && who != Person::AppUser),
         (
             Step::Share(who),
             10,
@@ -163,6 +169,26 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
         Via::ALL.map(|via| (Step::Join(who, via), if via.is_direct() { 6 } else { 2 }, can_knock(facts, who, via))),
     );
     steps
+}
+
+/// These steps tell nothing while attendees may do everything.
+fn of_attendee(facts: &Facts, who: Person) -> Vec<Candidate> {
+    let (meeting, call) = (facts.meeting(), &facts.meeting().call);
+    if !meeting.denies_permissions() || !call.present.contains(&who) {
+        return Vec::new();
+    }
+    let (stage, is_attendee) = (call.stage.get(&who), !facts.may_moderate(who, meeting));
+    let can_answer = is_attendee && who != Person::AppUser;
+    let ask = |limit| (Step::Ask(who, limit), 4, facts.is_free_of(who, meeting, limit) == Some(false));
+    vec![
+        (Step::Speak(who), if is_attendee { 16 } else { 2 }, call.pages.contains(&who)),
+        ask(Limit::NoMicrophone),
+        ask(Limit::NoCamera),
+        (Step::InviteToStage(who), 12, is_attendee && stage.is_none()),
+        (Step::AcceptStage(who), 40, can_answer && stage == Some(&false)),
+        (Step::LeaveStage(who), 8, can_answer && stage.is_some()),
+        (Step::SendBack(who), 8, is_attendee && stage.is_some()),
+    ]
 }
 
 fn of_user(facts: &Facts, who: Person) -> Vec<Candidate> {

@@ -5,7 +5,7 @@ mod people;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::meetings::{Content, Item, Limit, Meeting, Status, Via};
+pub(crate) use self::meetings::{Content, Deck, Item, Limit, Meeting, Status, Via, device_id};
 pub(crate) use self::people::{Credential, Person, Secret};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -37,7 +37,7 @@ pub(crate) fn join_request<'c>(
     credential: &'c Credential,
     via: Via,
 ) -> (&'c str, Value) {
-    let mut fields = json!({"participant_name": "Someone", "audience": via == Via::Viewer});
+    let mut fields = json!({"participant_name": who.alias(), "audience": via == Via::Viewer});
     if meeting.has(Limit::Password) && who.knows_password() {
         fields["meeting_password"] = json!(PASSWORD);
     }

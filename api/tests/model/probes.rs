@@ -3,6 +3,7 @@
 //! A server that refuses everything must fail too. So hosts, invitees and people in the call must get all that the rules
 //! allow, with their user token or their current room token. Others may have to join again first.
 
+mod attendees;
 mod calls;
 mod meetings;
 mod routes;

@@ -1,5 +1,6 @@
 //! Who may read, enter and do what, according to the documentation. This uses none of the product's code.
 
+mod attendees;
 mod consequences;
 mod policies;
 mod reading;

@@ -1,6 +1,7 @@
 //! The steps of a run. The submodules send their requests, and note their effects in the facts.
 
 mod accounts;
+mod attendees;
 mod breakouts;
 mod content;
 mod entry;
@@ -8,6 +9,7 @@ mod meetings;
 mod moderation;
 mod secrets;
 mod sessions;
+mod slides;
 mod streams;
 
 use super::Outcome;
@@ -23,6 +25,8 @@ pub(crate) enum Step {
     Rename,
     Set(Limit),
     Lift(Limit),
+    /// Saves a policy that gives everyone all rights, and locks this attendee permission.
+    LockPermission(Limit),
     /// The creator starts the meeting and joins it.
     Start,
     Rehearse,
@@ -46,6 +50,9 @@ pub(crate) enum Step {
     Join(Person, Via),
     /// Joins, and never connects.
     Hesitate(Person),
+    /// Joins with a page, whose first track is an unmuted microphone.
+    Arrive(Person),
+    AddDevice(Person),
     Resume(Person),
     Leave(Person),
     Admit(Person),
@@ -59,6 +66,16 @@ pub(crate) enum Step {
     PermitCaptions(Person),
     ForbidCaptions(Person),
 
+    /// The person's page tries to send microphone, camera and screen.
+    Speak(Person),
+    /// A host asks them to turn on the device that this limit forbids.
+    Ask(Person, Limit),
+    InviteToStage(Person),
+    AcceptStage(Person),
+    /// This step and the next also end an invitation.
+    LeaveStage(Person),
+    SendBack(Person),
+
     /// Opens a breakout room with this person in it.
     OpenBreakout(Person),
     Distribute,
@@ -69,6 +86,8 @@ pub(crate) enum Step {
     Write(Person),
     /// The creator adds a message, a file, a poll, a question, a whiteboard and a caption.
     Publish,
+    AddSlides,
+    ShowSlide(u16),
     Record,
     /// This step and the next two concern the latest recording.
     Share(Person),
@@ -114,6 +133,7 @@ impl School {
         Box::pin(self.perform(step)).await.map_err(|difference| self.explain(&difference))?;
         self.facts.settle();
         self.check_sessions().await.map_err(|difference| self.explain(&difference))?;
+        self.check_tracks().map_err(|difference| self.explain(&difference))?;
         self.check_notifications().await.map_err(|difference| self.explain(&difference))?;
         self.advance(1);
         self.read_mail();
@@ -128,6 +148,7 @@ impl School {
             Step::Rename => self.rename().await,
             Step::Set(limit) => self.change(limit, true).await,
             Step::Lift(limit) => self.change(limit, false).await,
+            Step::LockPermission(limit) => self.lock_permission(limit).await,
             Step::Start => self.start(false).await,
             Step::Rehearse => self.start(true).await,
             Step::End if self.facts.kind == Kind::Series => self.end("POST", "/end", Status::Scheduled).await,
@@ -148,6 +169,8 @@ impl School {
             Step::Knock(who, via) => self.knock(who, via).await,
             Step::Join(who, via) => self.attend(who, via).await,
             Step::Hesitate(who) => self.hesitate(who).await,
+            Step::Arrive(who) => self.arrive(who).await,
+            Step::AddDevice(who) => self.add_device(who).await,
             Step::Resume(who) => self.resume(who).await,
             Step::Leave(who) => self.leave(who).await,
             Step::Admit(who) => self.admit(who).await,
@@ -159,6 +182,12 @@ impl School {
             Step::Demote(who) => self.set_role(who, "attendee").await,
             Step::PermitCaptions(who) => self.permit_captions(who, true).await,
             Step::ForbidCaptions(who) => self.permit_captions(who, false).await,
+            Step::Speak(who) => self.speak(who).await,
+            Step::Ask(who, limit) => self.ask_to_unmute(who, limit).await,
+            Step::InviteToStage(who) => self.invite_to_stage(who).await,
+            Step::AcceptStage(who) => self.accept_stage(who).await,
+            Step::LeaveStage(who) => self.end_stage(who, who).await,
+            Step::SendBack(who) => self.end_stage(who, self.facts.creator()).await,
             Step::OpenBreakout(who) => self.open_breakout(who).await,
             Step::Distribute => self.distribute().await,
             Step::LeaveBreakout(who) => self.leave_breakout(who).await,
@@ -166,6 +195,8 @@ impl School {
             Step::DeleteBreakout => self.delete_breakout().await,
             Step::Write(who) => self.write(who).await,
             Step::Publish => self.publish().await,
+            Step::AddSlides => self.add_slides().await,
+            Step::ShowSlide(page) => self.show_slide(page).await,
             Step::Record => self.record().await,
             Step::Share(who) => self.share(who).await,
             Step::Unshare => self.unshare().await,

@@ -86,6 +86,32 @@ tours! {
         Record, Share(Host), Transfer(Admin), EndRehearsal, Start, Write(Admin), End, TransferAll(Member), Reopen,
         Delete,
     ];
+    attendees_of_a_webinar_stay_apart in Single: [
+        Set(HiddenAttendees), Set(NoMicrophone), Set(NoCamera), Set(NoScreen), Invite(External), Invite(Addressee),
+        Start, Join(Member, Page), Join(Guest, SocketIo), Join(AppUser, LiveKit), Join(Passerby, Viewer),
+        Join(External, Page), Speak(External), Write(Host), Search(Member), Search(Guest), Search(Passerby),
+        Leave(Host), Wait(16), Search(Member), End, Archive, Search(Member),
+    ];
+    the_stage_gives_a_voice_and_takes_it_back in Single: [
+        Set(HiddenAttendees), Set(NoMicrophone), Set(NoCamera), Set(NoScreen), Start, Join(Member, Page),
+        Join(Guest, Page), Join(OtherGuest, Page), InviteToStage(Guest), Speak(Guest), Search(Member),
+        AcceptStage(Guest), Speak(Guest), Resume(Guest), Speak(Guest), Search(Guest), SendBack(Guest), Speak(Guest),
+        InviteToStage(Member), LeaveStage(Member), Search(Guest),
+    ];
+    a_lecture_keeps_order in Single: [
+        Set(MutedOnEntry), Start, Arrive(Guest), Speak(Guest), Set(NoCamera), Ask(Guest, NoCamera), Speak(Guest),
+        Lift(MutedOnEntry), Arrive(OtherGuest), Set(NoMicrophone), Arrive(Member), Join(Passerby, Whip),
+        OpenBreakout(Member), Speak(Member), LeaveBreakout(Member), Set(NoChat), Set(NoDrawing),
+        LockPermission(NoRenaming), Promote(Member), Speak(Member), Demote(Member),
+    ];
+    a_second_device_shares_its_owners_fate in Single: [
+        Start, Join(Member, Page), AddDevice(Member), Write(Host), Move(Member), Write(Host), Join(Member, Page),
+        AddDevice(Member), Block(Member), Write(Host),
+    ];
+    only_shown_slides_can_be_read in Single: [
+        Start, Join(Member, Page), Join(Passerby, Viewer), AddSlides, Search(Member), ShowSlide(1), ShowSlide(3),
+        Search(Member), Search(Passerby), Search(Stranger), End, Search(Member),
+    ];
     visitors_of_a_personal_room_stay_apart in PersonalRoom: [
         Start, Join(Guest, Page), Publish, Leave(Guest), Join(Member, SocketIo), Publish, Search(Member), Abandon,
         DeleteRoom,

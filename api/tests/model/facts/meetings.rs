@@ -34,18 +34,40 @@ pub(crate) enum Limit {
     HiddenChat,
     NoRecording,
     RecordingsForHosts,
+    NoMicrophone,
+    MutedOnEntry,
+    NoCamera,
+    NoScreen,
+    NoDrawing,
+    NoChat,
+    NoRenaming,
+    /// Makes the meeting a webinar.
+    HiddenAttendees,
 }
 
 impl Limit {
-    pub(crate) const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 14] = [
         Self::WaitingRoom,
         Self::NoGuests,
         Self::Password,
         Self::HiddenChat,
         Self::NoRecording,
         Self::RecordingsForHosts,
+        Self::NoMicrophone,
+        Self::MutedOnEntry,
+        Self::NoCamera,
+        Self::NoScreen,
+        Self::NoDrawing,
+        Self::NoChat,
+        Self::NoRenaming,
+        Self::HiddenAttendees,
     ];
 
+    /// The sources of tracks, and the limit that forbids each.
+    pub(crate) const SOURCES: [(&str, Self); 3] =
+        [("microphone", Self::NoMicrophone), ("camera", Self::NoCamera), ("screen", Self::NoScreen)];
+
+    /// The name under which a policy locks it.
     pub(crate) const fn setting(self) -> &'static str {
         match self {
             Self::WaitingRoom => "waiting_room_enabled",
@@ -54,7 +76,20 @@ impl Limit {
             Self::HiddenChat => "chat_history",
             Self::NoRecording => "recording_enabled",
             Self::RecordingsForHosts => "recording_access",
+            Self::NoMicrophone => "attendee_permissions.unmute",
+            Self::MutedOnEntry => "attendee_permissions.join_unmuted",
+            Self::NoCamera => "attendee_permissions.camera",
+            Self::NoScreen => "attendee_permissions.share_screen",
+            Self::NoDrawing => "attendee_permissions.draw",
+            Self::NoChat => "attendee_permissions.chat",
+            Self::NoRenaming => "attendee_permissions.rename",
+            Self::HiddenAttendees => "attendee_permissions.see_attendees",
         }
+    }
+
+    /// The attendee permission that it denies.
+    pub(crate) fn permission(self) -> Option<&'static str> {
+        self.setting().strip_prefix("attendee_permissions.")
     }
 }
 
@@ -104,6 +139,16 @@ pub(crate) struct Call {
     pub(crate) viewers: BTreeSet<Person>,
     /// The URL of each encoder's and player's session.
     pub(crate) devices: BTreeMap<(Person, Via), String>,
+    /// The participant id of each person's second device.
+    pub(crate) second_devices: BTreeMap<Person, String>,
+    /// Whose own participant is a [`Via::Page`] client.
+    pub(crate) pages: BTreeSet<Person>,
+    /// Who is invited on stage, and whether they have accepted.
+    pub(crate) stage: BTreeMap<Person, bool>,
+    /// Whom a host has asked to turn on a device that this limit forbids.
+    pub(crate) asked: BTreeSet<(Person, Limit)>,
+    /// Whose microphone may have been on when microphones were forbidden. That mutes nobody.
+    pub(crate) may_keep_speaking: BTreeSet<Person>,
     /// Who can come back without a new admission.
     pub(crate) admitted: BTreeSet<Person>,
     /// Whom a host has moved to the waiting room.
@@ -117,6 +162,22 @@ pub(crate) struct Call {
     pub(crate) in_breakout: BTreeSet<Person>,
     /// The makers of the running stream's targets.
     pub(crate) stream: Option<BTreeSet<Person>>,
+}
+
+/// Slides that the creator has added.
+#[derive(Debug, Clone)]
+pub(crate) struct Deck {
+    pub(crate) id: String,
+    pub(crate) shown: BTreeSet<u16>,
+}
+
+impl Deck {
+    pub(crate) const PAGES: [u16; 3] = [1, 2, 3];
+
+    /// The text of a page.
+    pub(crate) fn marker(page: u16) -> String {
+        format!("slide{page}text")
+    }
 }
 
 #[derive(Debug, Clone, Default)]
@@ -142,6 +203,14 @@ pub(crate) struct Meeting {
     pub(crate) breakout_room: Option<String>,
     pub(crate) breakout_visitors: BTreeSet<Person>,
     pub(crate) items: Vec<Item>,
+    /// Who has been on stage, may have sent media, or may have had a role.
+    pub(crate) revealed: BTreeSet<Person>,
+    pub(crate) deck: Option<Deck>,
+}
+
+/// The participant id in the URL of an encoder's or player's session.
+pub(crate) fn device_id(url: &str) -> String {
+    url.rsplit('/').nth(1).unwrap().to_owned()
 }
 
 impl Call {
@@ -154,16 +223,39 @@ impl Call {
     }
 
     pub(crate) fn disconnect(&mut self, who: Person) {
-        for people in [&mut self.present, &mut self.waiting, &mut self.viewers] {
+        for people in [&mut self.present, &mut self.waiting, &mut self.viewers, &mut self.pages] {
             people.remove(&who);
         }
         self.devices.retain(|(owner, _), _| *owner != who);
+        self.second_devices.remove(&who);
+        self.silence(who);
+    }
+
+    /// Ends everything that lets an attendee send media in spite of the limits.
+    pub(crate) fn silence(&mut self, who: Person) {
+        self.stage.remove(&who);
+        self.asked.retain(|(one, _)| *one != who);
+        self.may_keep_speaking.remove(&who);
     }
 }
 
 impl Meeting {
     pub(crate) fn has(&self, limit: Limit) -> bool {
         self.limits.contains(&limit)
+    }
+
+    pub(crate) fn denies_permissions(&self) -> bool {
+        self.limits.iter().any(|limit| limit.permission().is_some())
+    }
+
+    /// The name and the participant ids that give away that a person takes part. Empty if they have no record.
+    pub(crate) fn traces_of(&self, who: Person) -> Vec<String> {
+        let devices = self.call.devices.iter().filter(|((owner, _), _)| *owner == who).map(|(_, url)| device_id(url));
+        let mut traces: Vec<String> = devices.chain(self.participant_ids.get(&who).cloned()).collect();
+        if !traces.is_empty() {
+            traces.push(who.alias());
+        }
+        traces
     }
 
     pub(crate) fn has_seen(&self, who: Person) -> bool {

@@ -80,6 +80,11 @@ impl Person {
         format!("{self:?}").to_lowercase()
     }
 
+    /// The name under which they join. It is a marker, unlike their account's name, which the user search shows.
+    pub(crate) fn alias(self) -> String {
+        format!("alias.{}.", self.name())
+    }
+
     /// An address is a marker, so none is part of another.
     pub(crate) fn address(self) -> String {
         format!("to.{}@example.org", self.name())

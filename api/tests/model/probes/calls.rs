@@ -9,7 +9,7 @@ use tokio::time::timeout;
 use super::compare;
 use crate::model::Outcome;
 use crate::model::clients::Client;
-use crate::model::facts::{Content, Facts, Person, Secret, Via};
+use crate::model::facts::{Content, Deck, Facts, Person, Secret, Via, device_id};
 use crate::model::school::School;
 use crate::support::socket::DEADLINE;
 
@@ -18,7 +18,7 @@ impl School {
     pub(crate) async fn check_sessions(&mut self) -> Outcome {
         let (meeting, mut revisions) = (self.facts.meeting(), self.node.log.revisions());
         let (id, call) = (meeting.id.parse().unwrap(), &meeting.call);
-        let devices = call.devices.values().map(|url| url.rsplit('/').nth(1).unwrap().to_owned());
+        let devices = call.devices.values().map(|url| device_id(url)).chain(call.second_devices.values().cloned());
         let expected: BTreeSet<String> =
             call.present.iter().map(|who| meeting.participant_ids[who].clone()).chain(devices).collect();
         loop {
@@ -44,6 +44,17 @@ impl School {
         for client in &mut self.clients {
             let outcome = client.check(&self.facts).await;
             outcome.map_err(|difference| format!("the {:?} client of {:?} {difference}", client.via, client.who))?;
+        }
+        Ok(())
+    }
+
+    /// Waits until all pages and viewers in the main room have received a marker.
+    pub(crate) async fn expect_in_main_room(&self, marker: &str) -> Outcome {
+        for client in self.clients.iter().filter(|one| matches!(one.via, Via::Page | Via::Viewer) && one.is_current) {
+            if client.is_inside(&self.facts) && !self.facts.meeting().call.in_breakout.contains(&client.who) {
+                let frame = client.socket.find(&[marker]).await?;
+                frame.ok_or_else(|| format!("the {:?} client of {:?} ends before {marker}", client.via, client.who))?;
+            }
         }
         Ok(())
     }
@@ -90,8 +101,13 @@ impl Client {
 
     async fn check(&mut self, facts: &Facts) -> Outcome {
         let (who, mut meeting) = (self.who, facts.meetings[self.meeting].clone());
+        for of in Person::ALL.into_iter().filter(|of| facts.may_know(who, *of, &meeting)) {
+            self.allowed.extend(meeting.traces_of(of));
+        }
         if self.is_inside(facts) {
             meeting.let_in(who, facts.now);
+            let pages = Deck::PAGES.into_iter().filter(|page| facts.may_read_slide(who, &meeting, *page));
+            self.allowed.extend(pages.map(Deck::marker));
             for item in &meeting.items {
                 let is_witness =
                     item.at == facts.now && (item.witnesses.contains(&who) || item.onlookers.contains(&who));
@@ -121,6 +137,8 @@ impl Client {
         let frames = self.socket.frames.borrow();
         let new = frames[std::mem::replace(&mut self.searched, frames.len())..].join("\n");
         let items = facts.meetings.iter().flat_map(|meeting| &meeting.items).map(|item| item.marker.clone());
+        let people = Person::ALL.into_iter().flat_map(|of| facts.meetings[self.meeting].traces_of(of));
+        let items = items.chain(people).chain(Deck::PAGES.map(Deck::marker));
         let secret = if self.via == Via::SocketIo { Secret::UserToken } else { Secret::RoomToken(self.meeting) };
         let addresses =
             Person::ALL.into_iter().filter(|of| !facts.may_see_address(self.who, secret, *of)).map(Person::address);

@@ -115,6 +115,9 @@ impl School {
             let written = self.copy.post(&format!("{path}/captions"), token, json!({"captions": ["Hello"]})).await;
             claim.check("write captions", written.is_ok(), |_| *is_permitted || moderates)?;
         }
+        if meeting.denies_permissions() && claim.is_owed && matches!(credential.secret, Secret::RoomToken(_)) {
+            self.try_permissions(claim, meeting, credential, moderates).await?;
+        }
         Ok(())
     }
 }

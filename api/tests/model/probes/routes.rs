@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 
 use super::{Claim, compare};
 use crate::model::Outcome;
-use crate::model::facts::{Content, Credential, Item, Person, Secret};
+use crate::model::facts::{Content, Credential, Deck, Item, Meeting, Person, Secret};
 use crate::model::node::text;
 use crate::model::school::School;
-use crate::support::conformance;
+use crate::support::{Answer, conformance};
 
 impl School {
     /// Uses the person's newest token of each kind, even if it is revoked.
@@ -70,6 +70,8 @@ impl School {
                 let rule = |who| facts.may_see_address(who, credential.secret, of);
                 leaks.extend(limit.check(&format!("see {} at {path}", of.address()), true, rule).err());
             }
+            leaks.extend(self.search_for_attendees(claim, &path, &answer).err());
+            leaks.extend(self.search_for_slides(claim, &meeting, &path, &answer).err());
             seen.extend(answer.status.is_success().then_some(answer.text));
         }
         let is_viewer = matches!(credential.secret, Secret::ViewerToken(_));
@@ -78,6 +80,29 @@ impl School {
             claim.check(&format!("find {}", item.marker), false, |who| facts.may_see(who, &meeting, item))?;
         }
         if leaks.is_empty() { Ok(()) } else { Err(leaks.join("; ")) }
+    }
+
+    fn search_for_attendees(&self, claim: Claim, path: &str, answer: &Answer) -> Outcome {
+        let (reader, meeting) = (claim.who.unwrap_or(Person::Stranger), self.facts.meeting());
+        let hidden = Person::ALL.into_iter().filter(|of| !self.facts.may_know(reader, *of, meeting));
+        for (of, trace) in hidden.flat_map(|of| meeting.traces_of(of).into_iter().map(move |trace| (of, trace))) {
+            let reveals = answer.text.contains(&trace) && !path.contains(&trace);
+            compare(&format!("see {trace} of {of:?} at {path}"), reveals, false)?;
+        }
+        Ok(())
+    }
+
+    fn search_for_slides(&self, claim: Claim, meeting: &Meeting, path: &str, answer: &Answer) -> Outcome {
+        let Some(deck) = &meeting.deck else { return Ok(()) };
+        for page in Deck::PAGES {
+            let is_image = path.ends_with(&format!("{}/slides/{page}", deck.id));
+            let is_asked_for = is_image || path.ends_with(&format!("{}/export?page={page}", deck.id));
+            let reveals = is_asked_for && answer.status.is_success() || answer.text.contains(&Deck::marker(page));
+            let is_exported = |who| self.facts.is_admin(who) && path.starts_with("/api/people/");
+            let rule = |who| self.facts.may_read_slide(who, meeting, page) || is_exported(who);
+            claim.owed_if(is_image).check(&format!("see slide {page} at {path}"), reveals, rule)?;
+        }
+        Ok(())
     }
 
     /// People can export what they wrote, and administrators can do that for them. Administrators also get the
@@ -95,7 +120,7 @@ impl School {
         let (values, mut paths) = (self.parameters().await?, Vec::new());
         // These query parameters select content.
         let room = self.facts.meeting().breakout_room.as_deref().unwrap_or("main");
-        let queries = [("q", "to."), ("since", "1"), ("room", room), ("format", "json")];
+        let queries = [("q", "to."), ("since", "1"), ("room", room), ("format", "json"), ("page", "2")];
         let routes = conformance::document().await["paths"].as_object().unwrap();
         for (route, methods) in routes.iter().filter(|(_, methods)| methods.get("get").is_some()) {
             let mut filled = vec![route.clone()];
@@ -121,6 +146,7 @@ impl School {
     async fn parameters(&self) -> Outcome<Value> {
         let (meeting, host) = (self.facts.meeting(), self.facts.creator());
         let ids = |content| meeting.all(content).map(|(_, item)| &item.id).collect::<Vec<_>>();
+        let deck = meeting.deck.as_ref().map(|deck| &deck.id);
         let details = self.copy.ask("GET", &self.path(""), self.token(host), Value::Null).await?;
         // Only a leader delivers webhooks, so nothing is sent.
         let webhook = self.copy.post("webhooks", &self.operator, json!({"url": "https://hooks.example/"})).await?;
@@ -135,7 +161,8 @@ impl School {
             "file_id": ids(Content::File),
             "poll_id": ids(Content::Poll),
             "question_id": ids(Content::Question),
-            "whiteboard_id": ids(Content::Whiteboard),
+            "whiteboard_id": ids(Content::Whiteboard).into_iter().chain(deck).collect::<Vec<_>>(),
+            "page": Deck::PAGES.map(|page| page.to_string()),
             "recording_id": ids(Content::Recording),
             "file_name": ["recording.mp4", "transcript.txt", "chat.txt", "polls.txt", "questions.txt"],
             "webhook_id": [webhook["id"]],

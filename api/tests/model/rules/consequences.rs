@@ -1,7 +1,7 @@
 //! What follows from any step, without a further request.
 
 use super::Entry;
-use crate::model::facts::{Credential, Facts, Kind, Secret, Status, Via};
+use crate::model::facts::{Credential, Facts, Kind, Limit, Secret, Status, Via};
 
 impl Facts {
     pub(crate) fn settle(&mut self) {
@@ -25,8 +25,11 @@ impl Facts {
         } else {
             let needs_host = !call.present.contains(&self.creator());
             let candidates = call.present.iter().copied().filter(|who| who.has_token() && self.has_right(*who, "host"));
-            call.successors = candidates.filter(|_| needs_host).collect();
+            // An acting host would get the names of all attendees.
+            let is_eligible = |who: &_| !before.has(Limit::HiddenAttendees) || before.co_hosts.contains(who);
+            call.successors = candidates.filter(|who| needs_host && is_eligible(who)).collect();
         }
+        meeting.revealed.extend(call.successors.iter().chain(&before.co_hosts).chain([&self.creator()]));
         if let Some(makers) = &mut call.stream {
             makers.retain(|who| self.may_stream(*who, before));
         }

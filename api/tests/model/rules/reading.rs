@@ -59,9 +59,11 @@ impl Facts {
     }
 
     /// Users can look each other up, and those who belong to a meeting see its invitees. That takes a user token, or
-    /// the room token of a host. Guests see nobody's address.
+    /// the room token of a host. Guests see nobody's address, and a webinar's attendees no invitees.
     pub(crate) fn may_see_address(&self, who: Person, secret: Secret, of: Person) -> bool {
-        let belongs = self.meetings.iter().any(|one| self.is_expected(who, one) || one.has_seen(who));
+        let mut open =
+            self.meetings.iter().filter(|one| !one.has(Limit::HiddenAttendees) || self.may_moderate(who, one));
+        let belongs = open.any(|one| self.is_expected(who, one) || one.has_seen(who));
         let is_signed_in = secret == Secret::UserToken
             || matches!(secret, Secret::RoomToken(meeting) if self.may_moderate(who, &self.meetings[meeting]));
         let is_own_id = (who, of) == (Person::Namesake, Person::Host);

@@ -5,7 +5,7 @@ use plenary_directory::state::{AccountCommand, Command};
 use serde_json::{Value, json};
 
 use super::is_from_join;
-use crate::model::facts::{Person, Secret};
+use crate::model::facts::{Person, Policy, Secret};
 use crate::model::school::{School, TENANT};
 use crate::model::{Outcome, choice};
 use crate::support::campus::strictest_settings;
@@ -28,12 +28,16 @@ impl School {
     }
 
     pub(super) async fn set_policy(&mut self, seed: u64) -> Outcome {
-        let policy = self.facts.policy.insert(choice::policy(&mut Rng::with_seed(seed)));
+        self.save_policy(choice::policy(&mut Rng::with_seed(seed)), strictest_settings()).await
+    }
+
+    pub(super) async fn save_policy(&mut self, policy: Policy, defaults: Value) -> Outcome {
+        let policy = self.facts.policy.insert(policy);
         let roles: Vec<Value> =
             policy.roles.iter().map(|(role, rights)| json!({"role": role, "rights": rights})).collect();
         let body = json!({
             "roles": roles, "other_roles": policy.other_roles,
-            "meeting_defaults": strictest_settings(), "locked": policy.locked,
+            "meeting_defaults": defaults, "locked": policy.locked,
         });
         self.by_operator("PUT", "policy", body).await.map(drop)
     }

@@ -41,6 +41,8 @@ impl School {
         }
         // `check_sessions` finds out whether they wait.
         let (now, meeting) = (self.facts.now, self.facts.meeting_mut());
+        meeting.call.pages.extend((via == Via::Page && expected != Entry::Refused).then_some(who));
+        meeting.revealed.extend((via == Via::Whip && expected == Entry::Enters).then_some(who));
         match expected {
             Entry::Enters if via.is_direct() => meeting.let_in(who, now),
             Entry::Enters => meeting.call.viewers.extend((via == Via::Viewer).then_some(who)),
@@ -78,6 +80,16 @@ impl School {
 
     async fn open_page(&mut self, who: Person, via: Via) -> Outcome {
         let token = self.join(who, via).await?;
+        self.connect(who, via, &token).await
+    }
+
+    pub(super) async fn add_device(&mut self, who: Person) -> Outcome {
+        let joined = self.by(who, "POST", "/join", json!({"second_device": true})).await?;
+        self.facts.meeting_mut().call.second_devices.insert(who, text(&joined["participant_id"]).to_owned());
+        self.connect(who, Via::Page, text(&joined["access_token"])).await
+    }
+
+    async fn connect(&mut self, who: Person, via: Via, token: &str) -> Outcome {
         let (entry, socket) =
             Socket::join(&self.node.server, json!({"token": token, "meeting": self.facts.meeting().id})).await?;
         if entry == Entry::Refused {

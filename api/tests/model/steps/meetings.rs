@@ -52,6 +52,17 @@ impl School {
         let (now, meeting) = (self.facts.now, self.facts.meeting_mut());
         meeting.limits.remove(&limit);
         meeting.limits.extend(applies.then_some(limit));
+        if let Some(permission) = limit.permission() {
+            meeting.call.asked.retain(|(_, one)| *one != limit);
+            if limit == Limit::NoMicrophone && applies {
+                let speakers = meeting
+                    .revealed
+                    .iter()
+                    .filter(|who| meeting.call.present.contains(who) || meeting.call.device_of(**who).is_some());
+                meeting.call.may_keep_speaking = speakers.copied().collect();
+            }
+            return self.by_host("PATCH", "", json!({"attendee_permissions": {permission: !applies}})).await.map(drop);
+        }
         let value = match limit {
             Limit::WaitingRoom => json!(applies),
             Limit::NoGuests | Limit::NoRecording => json!(!applies),
@@ -61,6 +72,14 @@ impl School {
                 meeting.password_set_at = now;
                 json!(applies.then_some(PASSWORD))
             }
+            Limit::NoMicrophone
+            | Limit::MutedOnEntry
+            | Limit::NoCamera
+            | Limit::NoScreen
+            | Limit::NoDrawing
+            | Limit::NoChat
+            | Limit::NoRenaming
+            | Limit::HiddenAttendees => unreachable!("a permission"),
         };
         let field = json!({limit.setting(): value});
         self.by_host("PATCH", "", if limit == Limit::NoRecording { json!({"features": field}) } else { field })

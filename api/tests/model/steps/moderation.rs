@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::is_from_join;
 use crate::model::Outcome;
-use crate::model::facts::Person;
+use crate::model::facts::{Person, device_id};
 use crate::model::school::School;
 
 impl School {
@@ -23,7 +23,7 @@ impl School {
     /// Notes that all of a person's clients lose the call, and returns the participant id of one of them.
     fn send_away(&mut self, who: Person) -> String {
         let (now, meeting) = (self.facts.now, self.facts.meeting_mut());
-        let device = meeting.call.device_of(who).map(|url| url.rsplit('/').nth(1).unwrap().to_owned());
+        let device = meeting.call.device_of(who).map(|url| device_id(url));
         let id = device.unwrap_or_else(|| meeting.participant_ids[&who].clone());
         // Someone who has never come in person has now attended through their device.
         if !meeting.has_seen(who) {
@@ -58,6 +58,7 @@ impl School {
     }
 
     pub(super) async fn set_role(&mut self, who: Person, role: &str) -> Outcome {
+        self.facts.meeting_mut().call.stage.remove(&who);
         let co_hosts = &mut self.facts.meeting_mut().co_hosts;
         co_hosts.remove(&who);
         co_hosts.extend((role == "co_host").then_some(who));
