@@ -26,6 +26,7 @@
   import Logo from '../ui/brand/Logo.svelte';
   import Message from '../ui/Message.svelte';
   import { useShortcuts } from '../ui/shortcuts';
+  import WaitingToJoin from './WaitingToJoin.svelte';
 
   interface Props {
     meeting: string;
@@ -114,10 +115,6 @@
   let nameField: HTMLInputElement | undefined = $state();
   let passwordField: HTMLInputElement | undefined = $state();
   let joinButton: HTMLButtonElement | undefined = $state();
-  let waitingHeading: HTMLElement | undefined = $state();
-
-  // Focus the heading while waiting, because the field and the button are hidden.
-  $effect(() => waitingHeading?.focus());
 
   $effect(() => {
     if (isWaiting) isResuming = false;
@@ -272,7 +269,7 @@
         </section>
         <section class="devices loose-stack" aria-label={text.prejoin.devices}>
           <DeviceSelect {media} kind="camera" />
-          <div class="microphone small-stack">
+          <div class="small-stack">
             <DeviceSelect {media} kind="microphone" />
             {#if media.microphone}
               <LevelMeter track={media.microphone} onsilence={(now) => (silent = now)} />
@@ -323,40 +320,7 @@
         <!-- An answer from before the call must not replace one that was given in it. -->
         {#if !waitsAgain}<JoinNotice recordings={call?.recordings} {meeting} {api} asks={!isOffStage} />{/if}
         {#if Choice && call && !waitsAgain}<Choice liveStream={call.liveStream} />{/if}
-        {#if call && isWaiting}
-          {#if call.queue}
-            <div role="status" data-testid="queued">
-              <h1 bind:this={waitingHeading} tabindex="-1">{text.queue.busy}</h1>
-              <p class="quiet">{text.queue.joinsSoon}</p>
-              <!-- The number changes too often to be announced. -->
-              {#if call.queue.ahead}<p class="quiet" aria-live="off">{text.queue.ahead(call.queue.ahead)}</p>{/if}
-            </div>
-          {:else}
-            <div role="status" data-testid="waiting">
-              <h1 bind:this={waitingHeading} tabindex="-1">
-                {call.waitingFor === 'host'
-                  ? text.prejoin.waitingForHost(call.waiting?.hosts ?? [])
-                  : text.prejoin.waitingForStart}
-              </h1>
-              {#if waitsAgain && call.waitingFor === 'host'}<p class="quiet">{text.connection.inWaitingRoom}</p>{/if}
-            </div>
-          {/if}
-          {#if preview}
-            <div>
-              {#if preview.name !== undefined}<p class="name">{preview.name}</p>{/if}
-              <MeetingFacts {preview} />
-            </div>
-          {/if}
-          {#if call.waiting?.message}
-            <figure class="outlined" role="status" data-testid="waiting-message">
-              <blockquote>{call.waiting.message.text}</blockquote>
-              <figcaption class="panel-hint">{call.waiting.message.name}</figcaption>
-            </figure>
-          {/if}
-          <button type="button" class="button plain" data-testid="stop-waiting" onclick={() => call.cancelJoin()}>
-            {text.prejoin.cancel}
-          </button>
-        {/if}
+        {#if call && isWaiting}<WaitingToJoin {call} {preview} />{/if}
         {#if mayAddDevice}<p id="join-too-hint" class="field-hint">{text.prejoin.joinTooHint}</p>{/if}
         <div class="actions control-row" hidden={isWaiting && error === ''}>
           <button bind:this={joinButton} class="button" hidden={isWaiting} disabled={joining} data-testid="join">
@@ -428,16 +392,11 @@
 
   .devices {
     grid-area: devices;
-    grid-template-columns: 1fr 1fr;
+    grid-template-columns: repeat(2, minmax(0, 1fr));
     align-items: start;
   }
 
-  .microphone {
-    min-width: 0;
-  }
-
   h1 {
-    outline: none;
     overflow-wrap: anywhere;
   }
 
@@ -453,11 +412,6 @@
     font-size: 1.35rem;
   }
 
-  .name {
-    font-weight: 600;
-    overflow-wrap: anywhere;
-  }
-
   .hint {
     color: var(--quiet);
     min-height: 1.4em;
@@ -467,21 +421,6 @@
 
   .quiet {
     margin-top: 0.5rem;
-  }
-
-  figure {
-    margin: 0;
-    padding: 0.8rem 1rem;
-    overflow-wrap: anywhere;
-  }
-
-  blockquote {
-    margin: 0;
-    white-space: pre-line;
-  }
-
-  figcaption {
-    margin-top: 0.3rem;
   }
 
   @media (max-width: 820px) {
