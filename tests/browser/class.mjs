@@ -15,7 +15,7 @@ import { isInCall, pressShortcut } from './lib/panels.mjs';
 import { runCommand, startCluster } from './lib/process.mjs';
 import { startProvider } from './lib/provider.mjs';
 import { startProxy } from './lib/proxy.mjs';
-import { byId, click, find, says, submit } from './lib/steps.mjs';
+import { byId, click, find, keepDownloads, says, submit } from './lib/steps.mjs';
 import { draw, shows } from './lib/whiteboards.mjs';
 
 /** Mails need the site's URL before the nodes start. The port is free, since the test has its own network namespace. */
@@ -52,16 +52,6 @@ async function startSchool(t, launchBrowser) {
     return page;
   };
   return { mail, cluster, open };
-}
-
-/** In the page: `window.downloads` has the texts of the files that it saves. */
-function keepDownloads() {
-  const { createObjectURL } = URL;
-  window.downloads = [];
-  URL.createObjectURL = (blob) => {
-    if (blob.type?.startsWith('text/csv')) void blob.text().then((text) => window.downloads.push(text));
-    return createObjectURL(blob);
-  };
 }
 
 /** Sets a date or time field. The keys for that differ between browsers and languages. */

@@ -1,7 +1,7 @@
 // What people do in the panels of a call: the chat, the list of people, polls and questions.
 import { eventually } from './browser.mjs';
 
-const KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't', host: 'k', breakouts: 'r' };
+export const PANEL_KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't', host: 'k', breakouts: 'r' };
 
 /** Presses a shortcut. A field with the focus would take it as text. */
 export async function pressShortcut(page, key) {
@@ -15,7 +15,7 @@ export const hasFocus = (page, selector) => eventually(`${selector} has the focu
 /** Opens a panel, unless it is open. */
 export async function openPanel(page, name) {
   const panel = page.getByTestId(`panel-${name}`);
-  if (!(await panel.isVisible())) await pressShortcut(page, KEYS[name]);
+  if (!(await panel.isVisible())) await pressShortcut(page, PANEL_KEYS[name]);
   // Some panels load their content on demand.
   await panel.locator('.content > *').first().waitFor({ state: 'attached' });
 }

@@ -159,6 +159,8 @@ export async function startCluster(count, options = []) {
     log,
     /** The id that the cluster has given to a node. */
     id: async (number) => Number(/^ready .* node=(\d+)$/mu.exec(await readFile(join(home, `node-${number}`, 'out'), 'utf8'))[1]),
+    /** The process id of a node. */
+    pid: (number) => JSON.parse(readFileSync(join(home, 'state.json'), 'utf8')).nodes[number].pid,
     /** The data folder of a node. */
     data: (number) => join(home, `node-${number}`, 'data'),
     /** The bytes of media that the running nodes have sent to each other. */

@@ -19,3 +19,13 @@ export async function submit(page, fields) {
   for (const [field, value] of Object.entries(fields)) await byId(page, field).fill(value);
   await click(page, 'submit');
 }
+
+/** In the page: `window.downloads` has the texts of the files that it saves. */
+export function keepDownloads() {
+  const { createObjectURL } = URL;
+  window.downloads = [];
+  URL.createObjectURL = (blob) => {
+    if (blob.type?.startsWith('text/csv')) void blob.text().then((text) => window.downloads.push(text));
+    return createObjectURL(blob);
+  };
+}
