@@ -106,6 +106,10 @@ test('axe-core finds no violation in the views of a meeting', async (t) => {
   await bob.locator('[data-testid=tile][data-source=screen]').waitFor();
   await look(ada, 'sharing');
   await look(bob, 'shared-screen');
+  await post(origin, `/api/meeting/${id}/recordings/start`, {}, token);
+  others.talk(['red']);
+  await ada.getByTestId('left-out').getByText("isn't in the recording").waitFor();
+  await look(ada, 'left-out');
   await endMeeting(ada);
   await look(ada, 'ended');
   assert.deepEqual([...problems, ...ada.faults, ...bob.faults], []);

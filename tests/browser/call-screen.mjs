@@ -65,7 +65,10 @@ async function keepsStage(page, notice, turnOn) {
 }
 
 async function sharedScreen(ada, phone) {
-  await keepsStage(ada, 'sharing', () => ada.getByTestId('screen').click());
+  await ada.getByTestId('screen').click();
+  await ada.getByTestId('sharing').waitFor();
+  const [stage, notice] = [await stageOf(ada), await ada.getByTestId('sharing').boundingBox()];
+  assert.ok(notice.y >= stage.y + stage.height - 1, 'beside a shared screen, notices have a row below the stage');
   await showsLarge(ada, 'Ada', ['Your screen']);
   await ada.getByTestId('show-own-screen').click();
   await eventually('Ada sees her screen', ada, () => document.querySelector('video.screen')?.videoWidth > 0);

@@ -1,10 +1,11 @@
-// A teacher on a desktop presents to a student on a phone: the start, notices, a whiteboard, breakout rooms and the end.
+// A teacher on a desktop presents to a student on a phone: the start, notices, a shared screen, a whiteboard, breakout rooms and the end.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { endMeeting, eventually, hasShown, join, leave, signedIn, until, visit } from './lib/browser.mjs';
+import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { chooseFromMore, closePanel, isInCall, openPanel, say } from './lib/panels.mjs';
+import { chooseFromMore, closePanel, isInCall, openPanel, pressShortcut, say } from './lib/panels.mjs';
 import { picture, scaleFor } from './lib/pictures.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -53,6 +54,43 @@ async function moreMenu(_, pages) {
     await page.getByTestId('devices').waitFor();
     await page.keyboard.press('Escape');
   }
+}
+
+const screenOf = (page) => page.locator('[data-testid=tile][data-source=screen]');
+
+/** Waits until elements with this selector are visible, and none of them overlaps the shared screen. */
+const isUncovered = (page, selector) =>
+  eventually(`${selector} is beside the screen`, page, (selector) => {
+    const screen = document.querySelector('[data-testid=tile][data-source=screen]').getBoundingClientRect();
+    const boxes = [...document.querySelectorAll(selector)].map((one) => one.getBoundingClientRect()).filter(({ width, height }) => width * height > 0);
+    const isApart = ({ left, right, top, bottom }) => right <= screen.left + 1 || left >= screen.right - 1 || bottom <= screen.top + 1 || top >= screen.bottom - 1;
+    return boxes.length > 0 && boxes.every(isApart);
+  }, selector);
+
+async function sharedScreen({ ada, bob, asHost }, pages) {
+  await pressShortcut(ada, 's');
+  await Promise.all([ada, bob].map((page) => screenOf(page).waitFor()));
+  await bob.getByTestId('notices').locator('.banner').waitFor({ state: 'detached' });
+  const before = await screenOf(bob).boundingBox();
+  await asHost('POST', 'chat', { message: 'See the second line' });
+  await isUncovered(bob, '[data-testid=notices] .banner');
+  assert.deepEqual(await screenOf(bob).boundingBox(), before, 'a brief notice leaves the screen where it is');
+
+  const id = await bob.evaluate(() => window.plenary.debug().participant);
+  await asHost('POST', 'participants/ask-to-unmute', { participant_ids: [id], source: 'screen' });
+  await isUncovered(bob, '[data-testid=asked]');
+  await isUncovered(ada, '[data-testid=sharing]');
+  const toggleCaptions = () => Promise.all([ada, bob].map((page) => pressShortcut(page, 'l')));
+  await toggleCaptions();
+  await asHost('POST', 'captions', { text: 'The angles add up to 180 degrees.' });
+  await Promise.all([ada, bob].map((page) => isUncovered(page, '[data-testid=caption-lines]')));
+  await asHost('POST', 'reactions', { reaction: '👏' });
+  await Promise.all([ada, bob].map((page) => isUncovered(page, '[data-testid=reactions] > *')));
+  await picture('nothing-covers-the-screen', pages);
+  await toggleCaptions();
+  await bob.getByTestId('dismiss').tap();
+  await ada.getByTestId('stop-sharing').click();
+  await screenOf(bob).waitFor({ state: 'detached' });
 }
 
 /** Waits until the strokes on a page's whiteboard form this many shapes side by side, all of them clear of edges and tools. */
@@ -132,7 +170,11 @@ async function breakoutRooms({ ada, bob }, pages) {
   await bob.getByTestId('breakout').waitFor({ state: 'detached' });
 }
 
+/** Back closes an open sheet first, and only then asks whether to leave the call. */
 async function goBack({ bob }) {
+  await openPanel(bob, 'chat');
+  await bob.evaluate(() => history.back());
+  await bob.getByTestId('panel-chat').waitFor({ state: 'detached' });
   const asked = bob.waitForEvent('dialog');
   await bob.evaluate(() => void setTimeout(() => history.back()));
   const question = await asked;
@@ -159,7 +201,7 @@ test('a teacher starts a class early, presents a whiteboard and ends the rehears
   const { id } = await post(origin, '/api/meeting', planned, token);
   const asHost = (method, path, body) => ask(method, origin, `/api/meeting/${id}/${path}`.replace(/\/$/u, ''), { body, token });
   const bob = await visit(shared.browser, `${origin}/m/${id}`, PHONE);
-  const ada = await visit(shared.browser, `${origin}/m/${id}`, { prepare: signedIn(token), scale: scaleFor(1) });
+  const ada = await visit(shared.browser, `${origin}/m/${id}`, { prepare: (page) => Promise.all([signedIn(token)(page), drawnScreen(page)]), scale: scaleFor(1) });
   const pages = { desktop: ada, phone: bob };
   const [video, button] = [await bob.getByTestId('preview').locator('video').boundingBox(), await boxOf(bob, 'mic')];
   assert.ok(button.y >= video.y + video.height, 'the buttons are below the face');
@@ -172,7 +214,7 @@ test('a teacher starts a class early, presents a whiteboard and ends the rehears
   await join(ada, 'Ada');
   await isInCall(bob, 'Bob');
 
-  for (const part of [notices, moreMenu, whiteboard, breakoutRooms, goBack, keepName]) await part({ ada, bob, asHost }, pages);
+  for (const part of [notices, moreMenu, sharedScreen, whiteboard, breakoutRooms, goBack, keepName]) await part({ ada, bob, asHost }, pages);
   assert.deepEqual(await inspect(ada, 'presenting'), []);
 
   await endMeeting(ada);

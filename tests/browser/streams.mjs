@@ -222,6 +222,10 @@ test('a stream has everyone who agrees and nobody else, whatever happens to its 
   await says(ada, 'stream-people', 'Bob');
   await reload(bob, 'Bob');
   assert.equal((await byId(bob, 'live-indicator').innerText()).trim(), 'LIVE', 'consent survives a reload');
+  const latecomer = await visit(browser, `${nodes[1].origin}/m/${id}`, { devices: false, viewport: SMALL });
+  await byId(latecomer, 'stream-choice').waitFor();
+  await check(latecomer, 'stream-choice');
+  await latecomer.context().close();
   // Cleo speaks all the time, before and after she declines.
   const cleo = await enter('Cleo', nodes[1]);
   await speaks(cleo, true);
