@@ -12,7 +12,7 @@ import sys
 import urllib.request
 
 import schemathesis
-from valid_requests import DESTROYS, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
+from valid_requests import DESTROYS, FORM, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
 
 # These operations need an identity provider, an LDAP server or a mail server, which this node does not have.
 NEED_SERVERS = {
@@ -65,9 +65,9 @@ def before_call(context, case, kwargs):
         valid_paths[label], case.query, body = valid_request(label)
         case.path_parameters = dict(valid_paths[label])
         if body is not None:
-            # An operation with a text as its body has only one media type, which is already set.
+            # An operation with a text or a form as its body has only one media type, which is already set.
             types = {str: case.media_type, bytes: "application/octet-stream"}
-            case.body, case.media_type = body, types.get(type(body), "application/json")
+            case.body, case.media_type = body, types.get(type(body), FORM if case.media_type == FORM else "application/json")
     elif label in DESTROYS:
         case.path_parameters = DESTROYS[label]()
     elif counts[label] % 2:

@@ -11,6 +11,7 @@ import os
 import subprocess
 import sys
 import urllib.error
+import urllib.parse
 import urllib.request
 from pathlib import Path
 
@@ -29,6 +30,10 @@ names = (f"somebody{number}" for number in itertools.count())
 sessions = []
 POLL = {"question": "Which day suits you?", "options": ["Monday", "Friday"]}
 QUESTION = {"text": "Will there be slides?"}
+FORM = "multipart/form-data"
+# The node checks only the signatures of the images.
+SLIDE = {"small": b"RIFF0000WEBPVP8 ", "large": b"RIFF0000WEBPVP8 "}
+SLIDE_QUERY = {"pages": 1, "width": 1600, "height": 900}
 
 
 def token(name, *arguments):
@@ -100,6 +105,31 @@ def question():
 def whiteboard():
     path = present()
     return {**path, "whiteboard_id": create(path, "whiteboards")["id"]}
+
+
+def deck():
+    """Slides to which the first page can be added."""
+    path = present()
+    return {**path, "whiteboard_id": create(path, "whiteboards", {"slides": True})["id"], "page": "1"}
+
+
+def slide():
+    path = deck()
+    url = f"{URL}/api/meeting/{path['meeting_id']}/whiteboards/{path['whiteboard_id']}/slides/1?{urllib.parse.urlencode(SLIDE_QUERY)}"
+    parts = (b'--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n' % (name.encode(), image) for name, image in SLIDE.items())
+    headers = {"Authorization": f"Bearer {HOST}", "Content-Type": f"{FORM}; boundary=b"}
+    urllib.request.urlopen(urllib.request.Request(url, b"".join(parts) + b"--b--\r\n", headers, method="PUT"), timeout=DEADLINE_SECONDS).close()
+    return path
+
+
+def invited_on_stage():
+    """The usual caller must be an attendee, so they hand the meeting over to someone else, who invites them."""
+    path, other = present(), token(next(names))
+    people = f"/api/meeting/{path['meeting_id']}/participants"
+    ask("PATCH", f"{people}/{join(path['meeting_id'], other, 'joined')}/role", {"new_role": "host"})
+    ask("PATCH", f"{people}/{path['participant_id']}/role", {"new_role": "attendee"})
+    ask("PUT", f"{people}/{path['participant_id']}/stage-invitation", who=other)
+    return path
 
 
 def breakout_room():
@@ -365,6 +395,10 @@ GOOD = {
     f"PATCH {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard, {"name": "Ideas"}),
     f"DELETE {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard),
     f"GET {MEETING}/whiteboards/{{whiteboard_id}}/export": of(whiteboard),
+    f"GET {MEETING}/whiteboards/{{whiteboard_id}}/slides": of(slide),
+    f"GET {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": of(slide),
+    f"PUT {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": of(deck, SLIDE),
+    f"PUT {PARTICIPANT}/stage": of(invited_on_stage),
     f"POST {MEETING}/breakout-rooms": of(breakout_room, {"rooms": ["Risks"]}),
     f"PATCH {MEETING}/breakout-rooms": of(breakout_room, {"open": True}),
     f"POST {MEETING}/breakout-rooms/assign": assignment,
@@ -435,6 +469,7 @@ GOOD = {
 QUERIES = {
     "GET /api/calendar.ics": lambda: {"token": ask("POST", "/api/me/calendar")["url"].split("token=")[1]},
     "GET /api/people": lambda: {"q": "bob"},
+    f"PUT {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": lambda: dict(SLIDE_QUERY),
 }
 # These always get an object of their own, because other requests still need the existing ones.
 DESTROYS = {

@@ -1,5 +1,5 @@
 //! Exactly `max_participants` can join a meeting, however many try at the same time and through whichever nodes. The
-//! others get an error that says why.
+//! others get an error that says why. Hosts get in anyway, and are told of refusals on other nodes.
 
 use anyhow::{Context, Result, ensure};
 use futures_util::StreamExt;
@@ -52,9 +52,27 @@ async fn exactly_max_participants_can_join_concurrently() -> Result<()> {
             format!("{rejected:?}").contains("MEETING_FULL"),
             "a later request must be rejected immediately: {rejected:?}"
         );
+        check_host(&cluster, &id).await?;
         say(format!("round {round}: {count} of {GUESTS} have joined"));
         host.post(&format!("{path}/end"), json!({})).await?.success()?;
     }
+    Ok(())
+}
+
+/// Joins a full meeting as its host on node 1, and waits until node 2 reports a refusal there.
+async fn check_host(cluster: &Cluster, meeting: &str) -> Result<()> {
+    let joined = cluster.host(1)?.post(&format!("/api/meeting/{meeting}/join"), json!({})).await?.success()?;
+    let token = joined["data"]["access_token"].as_str().context("no token")?;
+    let mut host = Signalling::join(cluster.node(1).ports().http, meeting, token).await?;
+    let other = cluster.host(2)?;
+    until("node 2 knows of the host", async || {
+        let list = other.get(&format!("/api/meeting/{meeting}/participants")).await?.success()?;
+        Ok((list["data"]["connected_count"] == CAPACITY + 1).then_some(()))
+    })
+    .await?;
+    ensure!(request_token(cluster, meeting, 1).await.is_err(), "the meeting is full");
+    let notice = host.until(|frame| frame["type"] == "meeting_full").await?;
+    ensure!(notice["max_participants"] == CAPACITY, "{notice}");
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "Bob belongs to the meeting already")]
 
 mod rejoin;
+mod second_device;
 
 use crate::support::World;
 use axum::http::StatusCode;

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod attendees;
 mod meetings;
 
 use std::sync::Arc;
@@ -93,7 +94,8 @@ async fn a_policy_is_chosen_replaced_conditionally_and_audited() {
     assert_eq!(conditional().await.status, StatusCode::PRECONDITION_FAILED);
 
     let own = succeed(&world, "GET", "me", Some(&student), Value::Null).await["policy"].take();
-    assert_eq!((&own["rights"], &own["locked"]), (&json!([]), &json!(["private_chat", "recording_access"])));
+    let locked = json!(["private_chat", "recording_access", "attendee_permissions.rename"]);
+    assert_eq!((&own["rights"], &own["locked"]), (&json!([]), &locked));
     assert_eq!(own["meeting_defaults"]["guests_allowed"], false);
     succeed(&world, "POST", "auth/activity", Some(&student), Value::Null).await;
     let roles = as_admin(&world, "GET", "policy", Value::Null).await["known_roles"].take();
@@ -225,7 +227,7 @@ async fn only_a_policy_that_knows_them_limits_the_search_and_self_erasure() {
     choose(&world, "school").await;
     assert_eq!([allowed("student").await, allowed("teacher").await], [[403; 2], [200; 2]]);
     let released = as_admin(&world, "PUT", "policy", json!({"roles": [{"role": "student", "rights": []}]})).await;
-    assert_eq!(released["policy"]["roles"][0]["rights"], json!(["search_users", "erase_self"]));
+    assert_eq!(released["policy"]["roles"][0]["rights"], json!(["search_users", "erase_self", "rename_self"]));
     assert_eq!(allowed("student").await, [200; 2]);
     as_admin(&world, "PUT", "policy", json!({"other_roles": ["erase_self"]})).await;
     assert_eq!(allowed("student").await, [403, 200]);

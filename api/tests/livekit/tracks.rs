@@ -191,3 +191,18 @@ async fn the_restrictions_of_attendees_apply_to_further_tracks() {
     assert_eq!(stage.publish(Video, ScreenShare, "slides").await.unwrap_err().0, Reason::NotAllowed);
     assert_eq!(stage.unmuted().await, ["front", "rear"]);
 }
+
+#[tokio::test]
+async fn a_lecture_turns_off_the_camera_and_mutes_the_microphone_on_entry() {
+    let server = LiveServer::new().await;
+    let mut stage = Stage::new(&server).await;
+    stage.as_host("PATCH", "", &json!({"attendee_permissions": {"camera": false, "join_unmuted": false}})).await;
+    let front = stage.publish(Video, Camera, "front").await.unwrap();
+    stage.is_told_of_mute(&front).await;
+    let voice = stage.publish(Audio, Microphone, "voice").await.unwrap();
+    stage.is_told_of_mute(&voice).await;
+    for sid in [&front, &voice] {
+        stage.set_muted(sid, false).await;
+    }
+    assert_eq!(stage.unmuted().await, ["voice"]);
+}

@@ -36,6 +36,7 @@ fn request(kind: &str, whiteboard: &str) -> Value {
         "e2ee" => json!({"messages": [{"data": "AQID"}]}),
         "open_whiteboard" | "close_whiteboard" => json!({"whiteboard": whiteboard}),
         "draw" => json!({"whiteboard": whiteboard, "elements": [{"id": "a", "version": 1, "versionNonce": 1}]}),
+        "turn_slide" => json!({"whiteboard": whiteboard, "page": 2}),
         _ => json!({}),
     };
     request["type"] = kind.into();
@@ -50,10 +51,12 @@ pub(crate) async fn actual() -> Table {
         world.directory.restore(Arc::clone(&start));
         let scene = usual.clone().with_people_of(&world, setting).await;
         let whiteboard = scene.create(&world, "attendee", "whiteboards", json!({})).await;
+        let slides = scene.present_slides(&world).await;
         let phases = scene.play(&world, setting).await;
         for kind in kinds() {
             // After the meeting has ended, test only `join`: other requests need a session, which can't be opened.
             let phases = if kind == "join" { &phases[..] } else { &phases[..1] };
+            let whiteboard = if kind == "turn_slide" { &slides } else { &whiteboard };
             let row = actual.entry(("ws".to_owned(), kind.clone())).or_insert_with(|| vec![Cells::new(); phases.len()]);
             for (state, cells) in phases.iter().zip(row) {
                 // Use a new server each time, because a server that follows the directory can't return to an earlier
@@ -62,7 +65,7 @@ pub(crate) async fn actual() -> Table {
                 world.directory.restore(Arc::clone(state));
                 let open = LiveServer::with(world).await;
                 for (who, _) in callers {
-                    cells.push(outcome(&open, &scene, &kind, &whiteboard, who).await);
+                    cells.push(outcome(&open, &scene, &kind, whiteboard, who).await);
                 }
             }
         }

@@ -11,7 +11,7 @@ use plenary_directory::state::State;
 use serde_json::{Value, json};
 
 use super::CALLERS;
-use super::scene::{OCCURRENCE, Phases, Scene, Setting, http_token};
+use super::scene::{OCCURRENCE, Phases, SLIDE_FORM, SLIDE_QUERY, Scene, Setting, http_token};
 use super::table::{Cells, Table, declared_body};
 use crate::support::{Answer, World, offer};
 
@@ -201,6 +201,7 @@ async fn send(world: &World, scene: &Scene, target: &Target, method: &str, path:
     let path = path.replace("{reaction}", "%F0%9F%91%8D").replace("{file_name}", "chat.txt");
     let path = path.replace("{secret}/{file}", "{secret}/status.json");
     let path = path.replace("{delivery_id}", &target.delivery);
+    let path = path.replace("{page}", &format!("2{}", if method == "put" { SLIDE_QUERY } else { "" }));
     let path = match (path.find('{'), path.find('}')) {
         (Some(start), Some(end)) => format!("{}{}{}", &path[..start], target.id, &path[end + 1..]),
         _ => path,
@@ -296,6 +297,11 @@ impl Target {
             (_, path) if path.contains("/{recording_id}") => {
                 target.id = scene.record(world).await;
             }
+            (_, path) if path.ends_with("/stage") => {
+                let invitation = format!("participants/{}/stage-invitation", scene.participant("attendee"));
+                scene.ask(world, "host", "PUT", &invitation, json!({})).await;
+            }
+            (_, path) if path.contains("/slides") => target.id = scene.present_slides(world).await,
             (_, path) if path.contains("/{whiteboard_id}") => {
                 target.id = scene.create(world, "attendee", "whiteboards", json!({"name": "Ideas"})).await;
             }
@@ -375,6 +381,7 @@ fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static s
     let json = match (method, last) {
         ("post", _) if path.starts_with("/wh") => return ("application/sdp", offer(path)),
         ("post", "files") => return ("text/plain", "hello".to_owned()),
+        ("put", "{page}") => return (SLIDE_FORM.0, SLIDE_FORM.1.to_owned()),
         (_, "{session}") => return ("application/trickle-ice-sdpfrag", String::new()),
         ("post", "meeting") => json!({"meeting_name": "Another"}),
         ("put", "{meeting_id}") => json!({"meeting_name": "Another"}),

@@ -24,6 +24,14 @@ pub(crate) const OCCURRENCE: &str = "2030-01-01T09:00:00Z";
 /// The user who has an account on the cluster. The id has the format that the cluster generates.
 pub(crate) const ACCOUNT: &str = "user_0190a000000070008000000000000001";
 
+/// The media type and the body of a page's upload. The node checks only the signatures of the images.
+pub(crate) const SLIDE_FORM: (&str, &str) = (
+    "multipart/form-data; boundary=b",
+    "--b\r\nContent-Disposition: form-data; name=\"small\"\r\n\r\nRIFF0000WEBPVP8 \r\n\
+     --b\r\nContent-Disposition: form-data; name=\"large\"\r\n\r\nRIFF0000WEBPVP8 \r\n--b--\r\n",
+);
+pub(crate) const SLIDE_QUERY: &str = "?pages=2&width=1600&height=900";
+
 /// The history of the meeting that a kind of caller needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Setting {
@@ -215,6 +223,19 @@ impl Scene {
     pub(crate) async fn record(&self, world: &World) -> String {
         let id = self.create(world, "host", "recordings/start", json!({})).await;
         Recorder::assigned(world, &self.meeting, &id).await.finish(self.participant("host")).await;
+        id
+    }
+
+    /// Adds two slides as the attendee, who then shows the first. Returns the id of their whiteboard.
+    pub(crate) async fn present_slides(&self, world: &World) -> String {
+        let id = self.create(world, "attendee", "whiteboards", json!({"slides": true})).await;
+        for page in 1..=2 {
+            let path = format!("/api/meeting/{}/whiteboards/{id}/slides/{page}{SLIDE_QUERY}", self.meeting);
+            let (kind, form) = SLIDE_FORM;
+            let answer = world.ask_as("PUT", &path, Some(&world.token("attendee")), kind, form.to_owned()).await;
+            assert!(answer.status.is_success(), "{}", answer.text);
+        }
+        self.ask(world, "attendee", "PATCH", &format!("whiteboards/{id}"), json!({"shown": true})).await;
         id
     }
 

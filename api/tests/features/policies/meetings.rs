@@ -309,10 +309,8 @@ async fn a_new_policy_reaches_a_running_call() {
 
     choose(world, "school").await;
     let settings = client.until("the policy", |frame| frame["type"] == "settings" && frame["policy"].is_object()).await;
-    assert_eq!(
-        settings["policy"],
-        json!({"rights": [], "locked": ["private_chat", "recording_access"], "guests_cannot_host": true})
-    );
+    let locked = ["private_chat", "recording_access", "attendee_permissions.rename"];
+    assert_eq!(settings["policy"], json!({"rights": [], "locked": locked, "guests_cannot_host": true}));
     assert_eq!(settings["private_chat_limited"], true);
     assert_eq!(class.role_of(&text(&joined["participant"])), Role::Attendee);
     assert_eq!(world.directory.read_local().running_recordings().count(), 0);
