@@ -341,10 +341,9 @@ async fn a_visitor_of_an_earlier_occurrence_gets_no_page_that_was_shown_later() 
     deck.show("host", 1).await;
     lesson.host("POST", "/end", json!({})).await;
     assert_eq!(deck.readable(&deck.world.token("ada")).await, [1]);
-    lesson.host("PATCH", "", json!({"waiting_room_enabled": true})).await;
     lesson.host("POST", "/start", json!({})).await;
     deck.show("host", 2).await;
-    assert_eq!(deck.get("ada", "/slides/2").await.status, StatusCode::FORBIDDEN, "she has not been admitted");
+    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()));
     lesson.host("POST", "/end", json!({})).await;
     assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()));
     assert_eq!(deck.get("host", "/slides/2").await.status, StatusCode::OK);
