@@ -330,7 +330,7 @@ async fn an_export_has_one_page_with_the_drawings_on_it() {
 }
 
 #[tokio::test]
-async fn a_visitor_of_an_earlier_occurrence_gets_no_page_that_was_shown_later() {
+async fn a_visitor_gets_no_page_that_was_shown_in_an_occurrence_that_they_missed() {
     let recurrence = json!({"rrule": "FREQ=DAILY", "timezone": "UTC"});
     let (start, features) = ("2030-01-01T09:00:00Z", json!({"whiteboard_enabled": true}));
     let settings = json!({"meeting_start_time": start, "recurrence": recurrence, "features": features});
@@ -343,8 +343,10 @@ async fn a_visitor_of_an_earlier_occurrence_gets_no_page_that_was_shown_later() 
     assert_eq!(deck.readable(&deck.world.token("ada")).await, [1]);
     lesson.host("POST", "/start", json!({})).await;
     deck.show("host", 2).await;
-    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()));
+    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (403, "ACCESS_DENIED".into()));
     lesson.host("POST", "/end", json!({})).await;
-    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()));
+    lesson.host("POST", "/start", json!({})).await;
+    lesson.enter("ada").await;
+    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()), "she is back");
     assert_eq!(deck.get("host", "/slides/2").await.status, StatusCode::OK);
 }
