@@ -67,8 +67,8 @@ pub use meetings::{
 pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};
 pub use objects::{ObjectPlace, StorageQuota, StoredObject};
 pub use participants::{
-    Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, Role, Session, Succession,
-    WaitingClient,
+    Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, Role, Session, StageStatus,
+    Succession, WaitingClient,
 };
 pub use permissions::AttendeePermissions;
 pub use policies::{
@@ -91,5 +91,4 @@ pub use slides::{SLIDE_PITCH, SLIDE_SIDE, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, Sli
 pub use time::Timestamp;
 pub use tracks::{MediaKind, PublishedTrack, Source, SourceType, TrackId};
 pub use user_kind::UserKind;
-pub use webinars::StageStatus;
 pub use whiteboards::{ElementVersion, Whiteboard, WhiteboardElement};

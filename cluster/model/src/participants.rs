@@ -6,9 +6,18 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, StageStatus,
-    Timestamp, UserId, UserKind,
+    LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp,
+    UserId, UserKind,
 };
+
+/// How far a webinar's attendee has come on the way to the stage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StageStatus {
+    /// A host has invited them. That alone reveals them to nobody.
+    Invited,
+    /// They have accepted, and may use their microphone and camera.
+    Accepted,
+}
 
 /// A participant's role. `plenary-directory` defines the permissions of each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

@@ -1,15 +1,6 @@
 //! Webinars: meetings whose attendees are not shown to each other unless they are on stage.
 
-use super::{Participant, Role};
-
-/// How far an attendee has come on the way to the stage.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum StageStatus {
-    /// A host has invited them. That alone reveals them to nobody.
-    Invited,
-    /// They have accepted, and may use their microphone and camera.
-    Accepted,
-}
+use super::{Participant, Role, StageStatus};
 
 impl Participant {
     /// Whether a webinar's attendees see them.

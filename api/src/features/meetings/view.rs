@@ -3,16 +3,17 @@
 use plenary_calendar::rule::Rule;
 use plenary_directory::model::{
     AttendeePermissions, ChatHistory, Features, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId,
-    Permission, PrivateChat, RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
+    PrivateChat, RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
 };
 use plenary_directory::state::{Attendance, State};
-use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState, PermissionName};
+use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::draft::SERVER_META_KEY;
 use crate::auth::{CodeKey, MeetingCode};
+use crate::features::participants::view::denied_permission;
 use crate::features::participants::webrtc::view::{RtcIceServer, WebrtcConfig};
 
 /// A meeting in a list.
@@ -366,24 +367,6 @@ pub(crate) fn settings_of(state: &State, meeting: &Meeting) -> MeetingSettings {
         policy: None,
         max_participants: None,
     }
-}
-
-/// The signalling name of a permission that a meeting can deny to attendees.
-pub(crate) const fn denied_permission(permission: Permission) -> Option<PermissionName> {
-    Some(match permission {
-        Permission::ShareScreen => PermissionName::ShareScreen,
-        Permission::Chat => PermissionName::Chat,
-        Permission::Unmute => PermissionName::Unmute,
-        Permission::Rename => PermissionName::Rename,
-        Permission::React => PermissionName::React,
-        Permission::ShareFiles => PermissionName::ShareFiles,
-        Permission::Draw => PermissionName::Draw,
-        Permission::Camera => PermissionName::Camera,
-        Permission::JoinUnmuted => PermissionName::JoinUnmuted,
-        Permission::SeeAttendees => PermissionName::SeeAttendees,
-        // This permission has no meeting-wide setting: hosts grant it to individual participants.
-        Permission::Caption => return None,
-    })
 }
 
 /// Converts a meeting's status to its signalling equivalent.

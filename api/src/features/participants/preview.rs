@@ -19,9 +19,9 @@ use serde::Serialize;
 
 use super::join::{account_name, check_second_device};
 use super::rejoin::{Joiner, is_back, standing_of_joiner};
+use super::view::denied_permission;
 use crate::app::App;
 use crate::auth::{MeetingCode, User};
-use crate::features::meetings::view::denied_permission;
 use crate::features::recordings::summary::consent_name;
 use crate::http::access::find_state;
 use crate::http::caller::MeetingPath;

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{
-    Participant, ParticipantId, ParticipantStatus, PublishedTrack, Role, Source, Timestamp,
+    Participant, ParticipantId, ParticipantStatus, Permission, PublishedTrack, Role, Source, Timestamp,
 };
 use plenary_directory::state::{RosterEntry, State};
-use plenary_protocol::{Member, StageName, TrackInfo};
+use plenary_protocol::{Member, PermissionName, StageName, TrackInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -216,4 +216,22 @@ pub(crate) fn tracks(published: &[PublishedTrack]) -> Vec<TrackInfo> {
         }
     }
     tracks
+}
+
+/// The signalling name of a permission that a meeting can deny to attendees.
+pub(crate) const fn denied_permission(permission: Permission) -> Option<PermissionName> {
+    Some(match permission {
+        Permission::ShareScreen => PermissionName::ShareScreen,
+        Permission::Chat => PermissionName::Chat,
+        Permission::Unmute => PermissionName::Unmute,
+        Permission::Rename => PermissionName::Rename,
+        Permission::React => PermissionName::React,
+        Permission::ShareFiles => PermissionName::ShareFiles,
+        Permission::Draw => PermissionName::Draw,
+        Permission::Camera => PermissionName::Camera,
+        Permission::JoinUnmuted => PermissionName::JoinUnmuted,
+        Permission::SeeAttendees => PermissionName::SeeAttendees,
+        // This permission has no meeting-wide setting: hosts grant it to individual participants.
+        Permission::Caption => return None,
+    })
 }

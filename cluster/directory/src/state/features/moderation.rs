@@ -98,6 +98,9 @@ impl State {
         let is_allowed = |one: &&Participant| !admitted || by.is_none_or(|by| self.may_admit(by, one));
         // Those for whom there is no seat keep their place in the waiting room.
         let most = if admitted && self.cluster_version() >= 5 { self.free_seats(record) } else { usize::MAX };
+        if most == 0 && whom.is_some() && self.waiting(meeting).filter(is_selected).any(|one| is_allowed(&one)) {
+            return Err(Rejection::MeetingFull);
+        }
         let decided = self.waiting(meeting).filter(is_selected).filter(is_allowed).take(most);
         let decided: Vec<Participant> = decided.cloned().collect();
         let ids = decided.iter().map(|participant| participant.id).take(LISTED_PARTICIPANTS_MAX).collect();

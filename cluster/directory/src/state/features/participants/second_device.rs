@@ -21,6 +21,7 @@ impl State {
     #[must_use]
     pub fn second_device_of(&self, meeting: &Meeting, user: &UserId) -> Option<&Participant> {
         self.devices_of(meeting, user)
+            .filter(|one| one.user.is_none())
             .find(|one| one.device.is_second() && !one.was_removed && one.status != ParticipantStatus::Removed)
     }
 

@@ -56,7 +56,7 @@ impl NewSlide {
 }
 
 impl State {
-    /// Whether a participant may read all pages of a deck, add pages, show it and turn it. An acting host may not.
+    /// Whether a participant may read all pages of a deck, add pages, show it and turn it. Being acting host is not enough.
     #[must_use]
     pub fn may_present(&self, deck: &Whiteboard, who: ParticipantId) -> bool {
         self.participant(deck.meeting, who).is_some_and(|one| {

@@ -151,6 +151,7 @@ fn admitting_fills_only_the_free_seats_and_the_rest_go_on_waiting() {
     let admit_all = host_command(1, 9, false, 2);
     assert_eq!(log.run(admit_all.clone()), Applied::Participants(vec![person(4), person(5)]));
     assert_eq!(log.run(admit_all.clone()), Applied::Participants(vec![]), "the two are about to connect");
+    assert_eq!(log.run(host_command(1, 6, true, 2)), refused(Rejection::MeetingFull));
     limit(&mut log, 6);
     assert_eq!(log.run(admit_all), Applied::Participants(vec![person(6)]));
     assert_eq!(log.state.waiting(meeting(1)).map(|one| one.id).collect::<Vec<_>>(), [person(7)]);
