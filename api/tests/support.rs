@@ -270,6 +270,15 @@ impl World {
         Self { router: world.server().router(), ..world }
     }
 
+    /// Creates a server with an empty directory, since a cluster version never falls.
+    pub(crate) async fn at_cluster_version(version: u8) -> Self {
+        let world = Self::new();
+        world.directory.restore(Arc::default());
+        world.register_node(NodeId::new(1), "127.0.0.1:4500", Node::version_of("test", FORMAT)).await;
+        world.directory.propose(None, Command::SetClusterVersion { version }).await.expect("a known version");
+        world
+    }
+
     /// Creates a listening server, which sessions need in order to receive events. Dropping the tasks stops it.
     pub(crate) async fn listening() -> (Self, JoinSet<()>) {
         let world = Self::new();

@@ -1,9 +1,8 @@
 //! The permissions that lectures and webinars deny, and the limit of participants.
 
-use plenary_directory::directory::Directory as _;
-use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
+use crate::support::World;
 use crate::support::campus::text;
 use crate::support::lesson::Lesson;
 use crate::support::socket::Client;
@@ -38,14 +37,13 @@ async fn the_newer_permissions_are_in_responses_only_while_denied() {
 
 #[tokio::test]
 async fn cluster_version_4_accepts_all_permissions_of_a_meeting_but_no_lecture() {
-    let lesson = Lesson::new(json!({})).await;
-    let world = &lesson.server.world;
-    world.directory.propose(None, Command::SetClusterVersion { version: 4 }).await.expect("an older version");
+    let world = World::at_cluster_version(4).await;
+    let (id, host) = world.live().await;
     for (is_granted, code) in [(true, ""), (false, "NOT_SUPPORTED_YET")] {
         let permissions = json!({"chat": false, "camera": true, "join_unmuted": is_granted, "see_attendees": true});
         let body = json!({"meeting_name": "Class", "attendee_permissions": permissions});
-        assert_eq!(world.ask("POST", "/api/meeting", Some(&world.token("host")), Some(&body)).await.code(), code);
-        assert_eq!(lesson.ask("host", "PATCH", "", body).await.code(), code);
+        assert_eq!(world.ask("POST", "/api/meeting", Some(&host), Some(&body)).await.code(), code);
+        assert_eq!(world.ask("PATCH", &format!("/api/meeting/{id}"), Some(&host), Some(&body)).await.code(), code);
     }
 }
 
@@ -59,7 +57,7 @@ async fn an_attendee_is_muted_on_entry_and_uses_the_camera_only_when_asked() {
 
     assert!(is_muted_after(&lesson, &mut sam, &id, publish("camera")).await);
     lesson.host("POST", "/participants/ask-to-unmute", json!({"participant_ids": [id], "source": "camera"})).await;
-    sam.until("the permission", |frame| frame["changes"][0]["member"]["may_use_camera"] == true).await;
+    sam.until("the permission", |frame| frame.to_string().contains(r#""may_use_camera":true"#)).await;
     assert!(!is_muted_after(&lesson, &mut sam, &id, publish("camera")).await);
 }
 

@@ -91,8 +91,7 @@ async fn only_a_locked_limit_applies_to_the_rooms_of_an_application() {
 
 #[tokio::test]
 async fn cluster_version_4_can_store_the_presets_that_it_offers() {
-    let world = World::new();
-    world.directory.propose(None, Command::SetClusterVersion { version: 4 }).await.unwrap();
+    let world = World::at_cluster_version(4).await;
     choose(&world, "school").await;
     world.directory.propose(None, Command::SetClusterVersion { version: 5 }).await.unwrap();
     let details = as_admin(&world, "GET", "policy", Value::Null).await;
