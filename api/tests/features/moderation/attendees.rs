@@ -1,5 +1,7 @@
 //! The permissions that lectures and webinars deny, and the limit of participants.
 
+use plenary_directory::directory::Directory;
+use plenary_directory::record::measure;
 use serde_json::{Value, json};
 
 use crate::support::World;
@@ -35,15 +37,18 @@ async fn the_newer_permissions_are_in_responses_only_while_denied() {
     }
 }
 
+/// Raft refuses what needs a newer format than the cluster version. The in-memory directory doesn't.
 #[tokio::test]
-async fn cluster_version_4_accepts_all_permissions_of_a_meeting_but_no_lecture() {
+async fn only_denying_a_new_permission_needs_format_5() {
     let world = World::at_cluster_version(4).await;
     let (id, host) = world.live().await;
-    for (is_granted, code) in [(true, ""), (false, "NOT_SUPPORTED_YET")] {
+    let needs_5 = |id: &str| measure(world.directory.read_local().meeting(id.parse().unwrap()).unwrap()).1 == 5;
+    for is_granted in [true, false] {
         let permissions = json!({"chat": false, "camera": true, "join_unmuted": is_granted, "see_attendees": true});
         let body = json!({"meeting_name": "Class", "attendee_permissions": permissions});
-        assert_eq!(world.ask("POST", "/api/meeting", Some(&host), Some(&body)).await.code(), code);
-        assert_eq!(world.ask("PATCH", &format!("/api/meeting/{id}"), Some(&host), Some(&body)).await.code(), code);
+        let created = world.meeting(&host, &body).await;
+        assert_eq!(world.ask("PATCH", &format!("/api/meeting/{id}"), Some(&host), Some(&body)).await.code(), "");
+        assert_eq!([needs_5(&created), needs_5(&id)], [!is_granted; 2]);
     }
 }
 

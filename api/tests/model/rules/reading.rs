@@ -38,7 +38,10 @@ impl Facts {
     /// as being an administrator, can take the user token or a first join.
     pub(crate) fn must_see(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
         let is_for_hosts = item.is_for_hosts || meeting.has(Limit::RecordingsForHosts);
-        item.witnesses.contains(&who) && (!is_for_hosts || self.is_host(who, meeting))
+        // In later occurrences, only hosts see polls and questions (docs/developers/polls.md).
+        let is_outdated =
+            matches!(item.content, Content::Poll | Content::Question) && item.occurrence < meeting.occurrence;
+        item.witnesses.contains(&who) && (!(is_for_hosts || is_outdated) || self.is_host(who, meeting))
     }
 
     fn is_in_periods(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
