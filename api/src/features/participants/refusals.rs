@@ -16,14 +16,18 @@ use crate::room_bus::{NoticeContent, RoomNotice};
 pub(crate) fn tell_hosts(app: &App, meeting: MeetingId) {
     let state = app.directory().read_local();
     let Some(record) = state.meeting(meeting) else { return };
-    if app.quotas.refusals.take(app.services.clock.now(), &meeting.to_string()).is_some_and(|taken| taken.is_err()) {
+    // LiveKit's protocol has no such notification.
+    let hosts = state.roster_records(meeting).filter(|one| one.role.can_moderate() && one.livekit().is_none());
+    let mut hosts = hosts.peekable();
+    // Refusals before a host has come must not use up the quota.
+    let take = || app.quotas.refusals.take(app.services.clock.now(), &meeting.to_string());
+    if hosts.peek().is_none() || take().is_some_and(|taken| taken.is_err()) {
         return;
     }
     let push = Push::MeetingFull { max_participants: record.max_participants };
     let push: Arc<str> = serde_json::to_string(&push).expect("notifications are plain data").into();
     let from = ParticipantId::from_uuid(Uuid::nil());
-    // LiveKit's protocol has no such notification.
-    for host in state.roster_records(meeting).filter(|one| one.role.can_moderate() && one.livekit().is_none()) {
+    for host in hosts {
         let content = NoticeContent::Data { push: Arc::clone(&push) };
         app.services
             .room_bus
