@@ -360,7 +360,7 @@
 
   /* The row always has room for one notice, so that the slide doesn't move whenever one comes or goes. */
   .docked.roomy .notices {
-    min-height: calc(48px + 0.5rem);
+    min-height: calc(50px + 0.5rem);
   }
 
   /* Brief notices shrink instead of taking another line. */
