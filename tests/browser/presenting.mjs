@@ -82,7 +82,7 @@ async function sharedScreen({ ada, bob, asHost }, pages) {
   await isUncovered(ada, '[data-testid=sharing]');
   const toggleCaptions = () => Promise.all([ada, bob].map((page) => pressShortcut(page, 'l')));
   await toggleCaptions();
-  await asHost('POST', 'captions', { text: 'The angles add up to 180 degrees.' });
+  await asHost('POST', 'captions', { captions: [{ text: 'The angles add up to 180 degrees.' }] });
   await Promise.all([ada, bob].map((page) => isUncovered(page, '[data-testid=caption-lines]')));
   await asHost('POST', 'reactions', { reaction: '👏' });
   await Promise.all([ada, bob].map((page) => isUncovered(page, '[data-testid=reactions] > *')));
