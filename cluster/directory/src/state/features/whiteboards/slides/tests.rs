@@ -175,7 +175,7 @@ fn a_turn_from_a_second_device_counts_as_its_users_own() {
 }
 
 #[test]
-fn deleting_a_deck_or_erasing_whoever_added_it_frees_its_storage() {
+fn deleting_a_deck_or_erasing_its_creator_frees_its_storage() {
     let forget = || privacy::identity::forget("bob");
     for (creator, command) in [(Some(2), delete(1)), (Some(2), forget()), (None, forget())] {
         let mut log = with_deck(creator);
