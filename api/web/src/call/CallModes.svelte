@@ -9,7 +9,7 @@
 
   let { call }: { call: Call } = $props();
 
-  const { breakouts, devices, moderation, notices, roster, webinar } = $derived(call);
+  const { breakouts, devices, moderation, notices, permissions, roster, webinar } = $derived(call);
   const parts = $derived(stageParts.module);
   const asksForConsent = $derived(call.recordings.asks || call.liveStream.asks);
 </script>
@@ -19,5 +19,5 @@
 <AudioOnlyBanner {devices} />
 {#if parts}
   <parts.SoundBanner sound={call.sound} />
-  <parts.StageBanner {webinar} {roster} {devices} {moderation} {notices} waits={asksForConsent} />
+  <parts.StageBanner {webinar} {roster} {devices} {moderation} {permissions} {notices} waits={asksForConsent} />
 {/if}

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Reminds an attendee that they are on stage, and closes their devices once they are back in the audience.
+  // Reminds an attendee that they are on stage, and closes their devices once they are in the audience.
   import { untrack } from 'svelte';
 
   import type { DeviceSwitches } from '../../devices/device-switches';
@@ -7,6 +7,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Moderation } from '../moderation/moderation.svelte';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { webinarText as words } from './en-live';
   import type { WebinarState } from './webinar.svelte';
@@ -16,12 +17,13 @@
     roster: Roster;
     devices: DeviceSwitches & { media: LocalMedia };
     moderation: Moderation;
+    permissions: Permissions;
     notices: Notices;
     /** A question of consent is open. It comes before the microphone, or a recording would lack the first words. */
     waits: boolean;
   }
 
-  let { webinar, roster, devices, moderation, notices, waits }: Props = $props();
+  let { webinar, roster, devices, moderation, permissions, notices, waits }: Props = $props();
 
   const BACK = 'audience';
 
@@ -36,13 +38,18 @@
   });
 
   let before = untrack(() => roster.self);
+  let hadButtons = true;
   $effect(() => {
     const { self } = roster;
     if (self === undefined) return;
+    const isInAudience = webinar.isInAudience(self);
+    const hasButtons = !isInAudience || !permissions.denial('unmute') || !permissions.denial('camera');
     const [wasOnStage, wasInRoom] = [before?.stage === 'accepted', before?.breakout_room !== undefined];
-    before = self;
+    // This also happens to a presenter who becomes an attendee, and when a meeting becomes a webinar.
+    const losesButtons = hadButtons && !hasButtons;
+    [before, hadButtons] = [self, hasButtons];
+    if (!isInAudience || !(wasOnStage || wasInRoom || losesButtons)) return;
     untrack(() => {
-      if (!(wasOnStage || wasInRoom) || !webinar.isInAudience(self)) return;
       // A muted microphone would keep the browser's indicator on.
       devices.media.release();
       if (wasOnStage) notices.show({ key: BACK, title: words.back, text: '' });

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Asks an attendee whether they go on stage, and tells the host who invited them if they decline.
+  // Asks an attendee whether they go on stage, and tells the host who invited them if they don't.
   import { untrack } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
@@ -22,7 +22,7 @@
         else if (wasInvited || member?.stage === 'accepted') {
           invitees.delete(id);
           if (member?.role === 'attendee' && member.stage === undefined)
-            notices.show({ key: 'declined', title: words.declined(roster.nameOf(member)), text: '' });
+            notices.show({ key: 'stage-invitation', title: words.invitationEnded(roster.nameOf(member)), text: '' });
         }
       }
     });

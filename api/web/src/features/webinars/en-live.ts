@@ -18,7 +18,8 @@ export const webinarText = {
   withdraw: 'Withdraw invitation',
   sendBack: 'Move to audience',
   isInvited: 'Invited on stage',
-  declined: (name: string) => `${name} declined to go on stage.`,
+  /** The roster doesn't say whether the attendee or another host has ended it. */
+  invitationEnded: (name: string) => `The stage invitation for ${name} was declined or withdrawn.`,
   /** The sections of the list of people. */
   stage: 'On stage',
   attendees: (count: number) => `Attendees (${number(count)})`,

@@ -71,7 +71,24 @@ it('closes the devices of an attendee who returns from a breakout room', async (
   expect(release).toHaveBeenCalledOnce();
 });
 
-it('lets a host invite a raised hand, and says if the attendee declines', async () => {
+it('closes the devices of a presenter who becomes an attendee', async () => {
+  const call = await joinWebinar('presenter');
+  const release = vi.spyOn(call.devices.media, 'release');
+  await setMember('Me');
+  expect(release).toHaveBeenCalledOnce();
+});
+
+it("closes an attendee's devices when the meeting becomes a webinar, but not while they can use one", async () => {
+  const call = await joinAs('attendee');
+  const release = vi.spyOn(call.devices.media, 'release');
+  await setSettings({ denied: ['see_attendees', 'camera'] });
+  expect(release).not.toHaveBeenCalled();
+  await setSettings({ denied: ['see_attendees', 'camera', 'unmute'] });
+  await setMember('Ada', { role: 'host' });
+  expect(release).toHaveBeenCalledOnce();
+});
+
+it('lets a host invite a raised hand, and says if the invitation ends without an appearance', async () => {
   await joinWebinar('host');
   const raised: Partial<Member> = { hand_raised_at: STARTED_AT };
   await setMember('Ada', raised);
@@ -81,7 +98,7 @@ it('lets a host invite a raised hand, and says if the attendee declines', async 
   await setMember('Ada', { ...raised, stage: 'invited' });
   await shows('hands', 'Invited on stage');
   await setMember('Ada', raised);
-  await shows('notices', 'Ada declined to go on stage.');
+  await shows('notices', 'The stage invitation for Ada was declined or withdrawn.');
 });
 
 it.each([

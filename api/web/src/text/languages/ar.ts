@@ -2824,8 +2824,7 @@ export const portal: PortalTexts = {
       automatic: 'تلقائي',
       composite: 'الفيديو المدمج',
       screen: (name) => `شاشة ${isolate(name)}`,
-      whiteboard: (name) =>
-        name === null ? 'السبورة' : name.startsWith('السبورة') ? name : `السبورة «${isolate(name)}»`,
+      whiteboard: 'السبورة أو الشرائح',
       unknown: 'شخص ما',
       noVideo: 'لا يوجد فيديو',
       loading: 'جارٍ التحميل…',
@@ -3133,7 +3132,7 @@ export const live: LiveTexts = {
     withdraw: 'سحب الدعوة',
     sendBack: 'نقل إلى الجمهور',
     isInvited: 'تمت الدعوة إلى المنصة',
-    declined: (name) => `رُفضت الدعوة إلى المنصة من جانب ${isolate(name)}.`,
+    invitationEnded: (name) => `رُفضت دعوة ${isolate(name)} إلى المنصة أو سُحبت.`,
     stage: 'على المنصة',
     attendees: (count) => `الحضور (${number(count)})`,
   },

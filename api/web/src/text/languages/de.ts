@@ -2962,8 +2962,7 @@ export const portal: PortalTexts = {
       automatic: 'Automatisch',
       composite: 'Gesamtvideo',
       screen: (name) => `Bildschirm von ${name}`,
-      whiteboard: (name) =>
-        name === null ? 'Whiteboard' : name.startsWith('Whiteboard') ? name : `Whiteboard „${name}“`,
+      whiteboard: 'Whiteboard oder Folien',
       unknown: 'Jemand',
       noVideo: 'Kein Video',
       loading: 'Wird geladen…',
@@ -3276,7 +3275,7 @@ export const live: LiveTexts = {
     withdraw: 'Einladung zurückziehen',
     sendBack: 'Ins Publikum verschieben',
     isInvited: 'Auf die Bühne eingeladen',
-    declined: (name) => `${name} möchte nicht auf die Bühne.`,
+    invitationEnded: (name) => `Die Einladung auf die Bühne an ${name} wurde abgelehnt oder zurückgezogen.`,
     stage: 'Auf der Bühne',
     attendees: (count) => `Teilnehmer (${number(count)})`,
   },

@@ -2993,12 +2993,7 @@ export const portal: PortalTexts = {
       automatic: 'Automatique',
       composite: 'Vidéo combinée',
       screen: (name) => `Écran ${de(name)}`,
-      whiteboard: (name) =>
-        name === null
-          ? 'Tableau blanc'
-          : name.startsWith('Tableau blanc')
-            ? name
-            : `Tableau blanc «\u00a0${name}\u00a0»`,
+      whiteboard: 'Tableau blanc ou diapositives',
       unknown: 'Quelqu’un',
       noVideo: 'Pas de vidéo',
       loading: 'Chargement…',
@@ -3327,7 +3322,7 @@ export const live: LiveTexts = {
     withdraw: 'Retirer l’invitation',
     sendBack: 'Replacer dans le public',
     isInvited: 'Invitation sur scène envoyée',
-    declined: (name) => `${name} a refusé de monter sur scène.`,
+    invitationEnded: (name) => `L’invitation sur scène envoyée à ${name} a été refusée ou retirée.`,
     stage: 'Sur scène',
     attendees: (count) => `Participants (${number(count)})`,
   },

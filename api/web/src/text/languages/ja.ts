@@ -2802,8 +2802,7 @@ export const portal: PortalTexts = {
       automatic: '自動',
       composite: '統合動画',
       screen: (name) => `${name}さんの画面`,
-      whiteboard: (name) =>
-        name === null ? 'ホワイトボード' : name.startsWith('ホワイトボード') ? name : `ホワイトボード「${name}」`,
+      whiteboard: 'ホワイトボードまたはスライド',
       unknown: '不明な参加者',
       noVideo: '映像なし',
       loading: '読み込んでいます…',
@@ -3111,7 +3110,7 @@ export const live: LiveTexts = {
     withdraw: '招待を取り消す',
     sendBack: '視聴に戻す',
     isInvited: 'ステージに招待中',
-    declined: (name) => `${name}さんは登壇を辞退しました。`,
+    invitationEnded: (name) => `${name}さんへのステージの招待は、辞退されたか取り消されました。`,
     stage: '登壇者',
     attendees: (count) => `一般参加者（${number(count)}）`,
   },

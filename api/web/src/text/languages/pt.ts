@@ -2932,8 +2932,7 @@ export const portal: PortalTexts = {
       automatic: 'Automática',
       composite: 'Vídeo combinado',
       screen: (name) => `Tela de ${name}`,
-      whiteboard: (name) =>
-        name === null ? 'Quadro branco' : name.startsWith('Quadro branco') ? name : `Quadro branco “${name}”`,
+      whiteboard: 'Quadro branco ou slides',
       unknown: 'Alguém',
       noVideo: 'Sem vídeo',
       loading: 'Carregando…',
@@ -3257,7 +3256,7 @@ export const live: LiveTexts = {
     withdraw: 'Retirar convite',
     sendBack: 'Mover para a plateia',
     isInvited: 'Com convite para o palco',
-    declined: (name) => `${name} recusou subir ao palco.`,
+    invitationEnded: (name) => `O convite ao palco para ${name} foi recusado ou retirado.`,
     stage: 'No palco',
     attendees: (count) => `Participantes (${number(count)})`,
   },
