@@ -6,12 +6,13 @@
   import AwayAnnouncement from '../features/participants/AwayAnnouncement.svelte';
   import HandNotices from '../features/reactions/HandNotices.svelte';
   import type { Call } from './call.svelte';
-  import MutedHint from './devices/MutedHint.svelte';
+  import { stageParts } from './stage/parts';
   import StateAnnouncements from './StateAnnouncements.svelte';
 
   let { call }: { call: Call } = $props();
 
   const { breakouts, devices, notices, permissions, roster } = $derived(call);
+  const parts = $derived(stageParts.module);
 </script>
 
 <HandNotices {roster} {notices} showsPeople={call.openPanel === 'people'} />
@@ -21,4 +22,4 @@
 <RoleNotice {roster} {notices} />
 <SpotlightNotice {roster} {notices} />
 <!-- A silent device hears the user talk into the other one. -->
-{#if call.sound.isHere}<MutedHint {devices} {permissions} {notices} />{/if}
+{#if parts && call.sound.isHere}<parts.MutedHint {devices} {permissions} {notices} />{/if}

@@ -8,6 +8,7 @@ export { default as StageBanner } from '../../features/webinars/StageBanner.svel
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
 export { default as DrawingTools } from '../../features/whiteboards/DrawingTools.svelte';
 export { default as WhiteboardTile } from '../../features/whiteboards/WhiteboardTile.svelte';
+export { default as MutedHint } from '../devices/MutedHint.svelte';
 export { default as SoundBanner } from '../devices/SoundBanner.svelte';
 export { default as FloatingWindow } from '../floating/FloatingWindow.svelte';
 export { default as LeftOutWarning } from '../LeftOutWarning.svelte';
