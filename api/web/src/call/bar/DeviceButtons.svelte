@@ -16,6 +16,10 @@
   const mic = $derived(micState(devices));
 </script>
 
+{#snippet menu(kind: 'microphone' | 'camera')}
+  {#if hasArrows}<DeviceMenu {devices} {kind} onsettings={(tab) => call.openSettings(tab)} />{/if}
+{/snippet}
+
 {#if hasMic}
   <div class:pill={hasArrows}>
     <RoundButton
@@ -28,7 +32,7 @@
       testid="mic"
       onclick={() => toggleMic(call)}
     />
-    {#if hasArrows}<DeviceMenu {devices} kind="microphone" onsettings={(tab) => call.openSettings(tab)} />{/if}
+    {@render menu('microphone')}
   </div>
 {/if}
 {#if hasCamera}
@@ -43,7 +47,7 @@
       testid="camera"
       onclick={() => toggleCamera(call)}
     />
-    {#if hasArrows}<DeviceMenu {devices} kind="camera" onsettings={(tab) => call.openSettings(tab)} />{/if}
+    {@render menu('camera')}
   </div>
 {/if}
 

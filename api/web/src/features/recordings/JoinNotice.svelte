@@ -4,6 +4,7 @@
   import { onMount } from 'svelte';
 
   import { loadConsent, saveConsent } from '../../storage/prefs';
+  import ConsentChoice from '../../ui/ConsentChoice.svelte';
   import { recordingText } from './en';
   import type { RecordingState } from './recordings.svelte';
 
@@ -51,54 +52,9 @@
   {#if notice?.consentNeeded && !asks}
     <p data-testid="recording-notice">{title}</p>
   {:else if notice?.consentNeeded}
-    <fieldset class="outlined" data-testid="recording-notice">
-      <legend>{title}</legend>
-      <label class="control-label">
-        <input
-          type="radio"
-          name="recording"
-          checked={choice === true}
-          data-testid="prejoin-agree"
-          onchange={() => choose(true)}
-        />{words.agree}
-      </label>
-      <label class="control-label">
-        <input
-          type="radio"
-          name="recording"
-          checked={choice === false}
-          data-testid="prejoin-decline"
-          onchange={() => choose(false)}
-        />{words.decline}
-      </label>
+    <ConsentChoice question={title} {words} {choice} name="prejoin" testid="recording-notice" onchoose={choose}>
       <p class="panel-hint" data-testid="sharing-notice">{recordingText.sharing}</p>
       <p class="panel-hint">{words.hint}</p>
-    </fieldset>
+    </ConsentChoice>
   {/if}
 </div>
-
-<style>
-  fieldset {
-    min-width: 0;
-    margin: 0;
-    padding: 0.4rem 1rem 0.8rem;
-  }
-
-  legend {
-    padding: 0 0.4rem;
-    margin-inline-start: -0.4rem;
-    color: var(--danger);
-    font-weight: 600;
-  }
-
-  label {
-    cursor: pointer;
-  }
-
-  input {
-    width: 18px;
-    height: 18px;
-    margin: 0;
-    accent-color: var(--accent);
-  }
-</style>

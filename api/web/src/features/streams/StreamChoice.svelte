@@ -1,5 +1,6 @@
 <script lang="ts">
   // Asks for consent to be in a running stream before the user joins. Without an answer here, the call asks.
+  import ConsentChoice from '../../ui/ConsentChoice.svelte';
   import type { StreamState } from './streams.svelte';
   import { texts } from './texts';
 
@@ -11,47 +12,13 @@
   $effect(() => liveStream.prepareAnswer(choice));
 </script>
 
-<fieldset class="outlined" data-testid="stream-choice">
-  <legend>{words.question}</legend>
-  <label class="control-label">
-    <input
-      type="radio"
-      class="checkbox"
-      value={true}
-      data-testid="prejoin-stream-agree"
-      bind:group={choice}
-      name="stream"
-    />
-    {words.agree}
-  </label>
-  <label class="control-label">
-    <input
-      type="radio"
-      class="checkbox"
-      value={false}
-      data-testid="prejoin-stream-decline"
-      bind:group={choice}
-      name="stream"
-    />
-    {words.decline}
-  </label>
+<ConsentChoice
+  question={words.question}
+  {words}
+  {choice}
+  name="prejoin-stream"
+  testid="stream-choice"
+  onchoose={(agrees) => (choice = agrees)}
+>
   <p class="panel-hint">{words.hint}</p>
-</fieldset>
-
-<style>
-  fieldset {
-    min-width: 0;
-    margin: 0;
-    padding: 0.4rem 1rem 0.8rem;
-  }
-
-  legend {
-    padding: 0 0.4rem;
-    margin-inline-start: -0.4rem;
-    font-weight: 600;
-  }
-
-  label {
-    cursor: pointer;
-  }
-</style>
+</ConsentChoice>

@@ -2,6 +2,7 @@
   // Asks for consent to be in the stream. The user can take part in the meeting without answering, or after declining.
   // It also tells hosts when a destination fails.
   import { Requests } from '../../rest/requests.svelte';
+  import ConsentBanner from '../../ui/ConsentBanner.svelte';
   import type { Notices } from '../../ui/notices.svelte';
   import type { StreamState } from './streams.svelte';
   import { texts } from './texts';
@@ -11,7 +12,6 @@
 
   const words = texts.consent;
   const requests = new Requests();
-  let showsDetails = $state(false);
   const failed = $derived(
     liveStream.current?.targets.flatMap(({ status, server }) => (status === 'failed' ? server : [])).join(', '),
   );
@@ -28,47 +28,12 @@
 </script>
 
 {#if liveStream.asks && !waits}
-  <div class="banner" role="dialog" tabindex="-1" aria-label={words.question} data-testid="stream-question">
-    <p>
-      {words.question}
-      <button type="button" class="details" aria-expanded={showsDetails} onclick={() => (showsDetails = !showsDetails)}>
-        {words.details}
-      </button>
-      <small class="quiet" class:folded={!showsDetails}>{words.hint}</small>
-    </p>
-    <!-- Both answers are equally prominent. -->
-    <button type="button" data-testid="stream-agree" onclick={() => void answer(true)}>{words.agree}</button>
-    <button type="button" data-testid="stream-decline" onclick={() => void answer(false)}>{words.decline}</button>
-    {#if requests.error !== ''}<p role="alert">{requests.error}</p>{/if}
-  </div>
+  <ConsentBanner
+    question={words.question}
+    hint={words.hint}
+    {words}
+    error={requests.error}
+    name="stream"
+    onanswer={answer}
+  />
 {/if}
-
-<style>
-  small {
-    display: block;
-  }
-
-  .banner > button {
-    background: var(--line);
-  }
-
-  .details {
-    display: none;
-    /* A large touch target that doesn't make the line taller. */
-    min-height: 32px;
-    margin-block: -8px;
-    padding: 0;
-    color: var(--accent);
-  }
-
-  /* On a phone, the explanation would cover much of the video. */
-  @media (max-width: 560px), (max-height: 480px) {
-    .folded {
-      display: none;
-    }
-
-    .details {
-      display: inline-block;
-    }
-  }
-</style>
