@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Warns a host that someone who speaks or presents is missing from the recording or the live stream.
+  // Warns a host that a speaker or presenter is missing from the recording or the live stream.
   import { type ConsentList, hasTrack } from '@plenary/client';
   import { onDestroy, untrack } from 'svelte';
   import { SvelteMap, SvelteSet } from 'svelte/reactivity';

@@ -6,7 +6,7 @@ export const otherDeviceText = {
   takeSound: 'Use this device for sound',
 };
 
-/** Warns hosts about someone who speaks or presents without having agreed to the recording or the stream. */
+/** Warns hosts about a speaker or presenter who hasn't agreed to the recording or the stream. */
 export const leftOutText = {
   recording: (name: string) => `${name} isn't in the recording.`,
   stream: (name: string) => `${name} isn't in the live stream.`,
