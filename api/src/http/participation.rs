@@ -66,7 +66,9 @@ fn host_of(state: &State, id: MeetingId, grant: &Grant) -> Option<User> {
         record.account().filter(|_| state.standing_of(meeting, record).moderates_call() && !grant.is_revoked(state))?;
     let (user, tenant, name) = (user.clone(), meeting.tenant.clone(), Some(record.name.clone()));
     let user_type = grant.user_type(state, &tenant, &user);
-    Some(User { name, user_type, ..User::new(user, tenant) })
+    // An invitation may name only their address, and an acting host must keep what it lets them read.
+    let email = record.email.as_deref().or_else(|| state.stored_address_in(meeting, &user)).map(str::to_owned);
+    Some(User { name, email, user_type, ..User::new(user, tenant) })
 }
 
 impl FromRequestParts<App> for ParticipantRequest {

@@ -108,6 +108,9 @@ tours! {
         Start, Join(Member, Page), AddDevice(Member), Write(Host), Move(Member), Write(Host), Join(Member, Page),
         AddDevice(Member), Block(Member), Write(Host),
     ];
+    an_acting_host_reads_what_their_invitation_allows in Series: [
+        Invite(External), Start, Write(Host), End, Start, Join(External, Page), Leave(Host), Wait(16),
+    ];
     only_shown_slides_can_be_read in Single: [
         Start, Join(Member, Page), Join(Passerby, Viewer), AddSlides, Search(Member), ShowSlide(1), ShowSlide(3),
         Search(Member), Search(Passerby), Search(Stranger), End, Search(Member),
