@@ -25,9 +25,9 @@ pub struct Slides {
     pub pages: u16,
     /// The pages up to this one are stored.
     pub ready: u16,
-    /// The current page; 0 until the deck is first shown.
+    /// The current page; 0 until the deck is first shown, and again after a rehearsal.
     pub page: u16,
-    /// The pages that have been shown. Attendees can read only these.
+    /// The pages that have been shown in the occurrence that last used the deck. Attendees can read only these.
     pub shown: BTreeSet<u16>,
     /// Who last showed the deck or turned a page. Their consent decides whether the page is recorded and streamed.
     pub presenter: Option<ParticipantId>,

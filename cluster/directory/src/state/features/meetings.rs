@@ -211,6 +211,7 @@ impl State {
         let (room, meeting) = (meeting.room, Meeting::clone(meeting));
         // The previous occurrence is not stored yet if it ended before cluster version 3.
         self.record_occurrence(&meeting);
+        self.reset_rehearsed_decks(id, meeting.ended_at);
         let meeting = Meeting { status: MeetingStatus::Live, started_at: Some(self.now), ended_at: None, ..meeting };
         self.put_meeting(meeting);
         let home = self.home_for(room);

@@ -67,6 +67,7 @@ impl FeatureCommand for ScheduleCommand {
         let id = self.meeting_id();
         let meeting = state.meeting(id).ok_or(Rejection::MeetingNotFound)?;
         let (is_early, was_live) = (is_early(meeting, state.now), is_live(meeting));
+        let started_at = meeting.started_at;
         match self {
             Self::Start { .. } => {
                 state.start_meeting(id)?;
@@ -81,6 +82,7 @@ impl FeatureCommand for ScheduleCommand {
                 state.end_occurrence(id, MeetingStatus::Scheduled)?;
                 if was_live {
                     state.demote_guest_co_hosts(id);
+                    state.reset_rehearsed_decks(id, started_at);
                 }
                 Ok(Applied::Done)
             }

@@ -1,11 +1,12 @@
 //! Slides: whiteboards with pages under their drawings. `api/adr/0030-slides.md` gives the reasons.
 //!
 //! Pages are added in order and never change. Those who may present can read all of them; everyone else can read only
-//! those that have been shown.
+//! those that have been shown in the occurrence that last used the deck.
 
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use uuid::Uuid;
@@ -14,10 +15,11 @@ use super::shown_in;
 use crate::format::struct_layout;
 use crate::model::{
     File, FileInfo, MeetingId, Participant, ParticipantId, ParticipantStatus, Permission, Role, SLIDE_SIDE,
-    SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, StoredObject, Whiteboard, WhiteboardId,
-    slide_file,
+    SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, StoredObject, Timestamp, Whiteboard,
+    WhiteboardId, slide_file,
 };
 use crate::state::features::participants::is_visible;
+use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
 use crate::state::{Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, State, WhiteboardRejection};
@@ -168,7 +170,9 @@ impl State {
         opens: bool,
     ) -> Result<Applied, Rejection> {
         let (old, slides) = self.deck_for(meeting, id, presenter)?;
-        let page = page.unwrap_or_else(|| slides.page.max(1));
+        let continues = self.has_same_audience(old);
+        // The page at which another group stopped would give away the end.
+        let page = page.unwrap_or_else(|| if continues || old.is_shown { slides.page.max(1) } else { 1 });
         if !(1..=slides.ready).contains(&page) {
             return Err(WhiteboardRejection::NoSuchPage.into());
         }
@@ -179,6 +183,9 @@ impl State {
             return Err(WhiteboardRejection::NotShown.into());
         }
         let mut slides = Slides { page, presenter: presenter.map(|one| one.id), ..slides.clone() };
+        if !continues {
+            slides.shown.clear();
+        }
         // A new page is content of this occurrence, which those who attended only earlier ones don't get.
         let changed_at = if slides.shown.insert(page) { self.time_of_change(meeting) } else { old.changed_at };
         let new = shown_in(Whiteboard { changed_at, ..with_slides(old, slides) }, room);
@@ -187,6 +194,24 @@ impl State {
             self.put_whiteboard(new);
         }
         Ok(Applied::Done)
+    }
+
+    /// Whether a deck would be shown to the people who saw its earlier pages. Nobody watches before the start, and in a
+    /// personal room the visitor may have changed while the deck was hidden.
+    fn has_same_audience(&self, deck: &Whiteboard) -> bool {
+        self.meeting(deck.meeting).filter(|record| is_live(record)).is_some_and(|record| {
+            deck.is_shown || deck.hidden_at > record.started_at && !self.keeps_visitors_apart(record.id)
+        })
+    }
+
+    /// Treats the decks that were hidden after `since` as never shown, because that was only a trial.
+    pub(crate) fn reset_rehearsed_decks(&mut self, meeting: MeetingId, since: Option<Timestamp>) {
+        let rehearsed = self.whiteboards(meeting).filter(|deck| !deck.is_shown && deck.hidden_at > since);
+        let reset = rehearsed.filter_map(|deck| {
+            let slides = deck.slides.as_deref().filter(|slides| slides.page > 0)?;
+            Some(with_slides(deck, Slides { page: 0, shown: BTreeSet::new(), presenter: None, ..slides.clone() }))
+        });
+        reset.collect::<Vec<Whiteboard>>().into_iter().for_each(|deck| self.put_whiteboard(deck));
     }
 
     /// Deletes the decks of an erased person. A held one only loses the references to them.

@@ -4,7 +4,7 @@ use super::NewSlide;
 use crate::model::{Permission, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, StorageQuota, Whiteboard, WhiteboardId};
 use crate::state::features::moderation::tests::permissions::permit;
 use crate::state::tests::*;
-use crate::state::{RecordingRejection, WhiteboardCommand, WhiteboardRejection};
+use crate::state::{RecordingRejection, ScheduleCommand, WhiteboardCommand, WhiteboardRejection};
 
 /// The id of the deck in a meeting. The ids of its files are derived from it, and differ from those in other tests.
 const fn deck_in(m: u128) -> WhiteboardId {
@@ -151,6 +151,81 @@ fn attendees_get_only_the_pages_that_were_shown_and_none_as_a_file() {
     assert_eq!(readers(&log), [true; 2]);
     assert_eq!(deck(&log).slides.as_ref().map(|slides| (slides.page, slides.shown.clone())), Some((3, [1, 3].into())));
     assert!(!log.state.files(meeting(1)).any(|file| log.state.is_file_visible_to(file, Some(person(2)), true)));
+}
+
+/// A meeting that has not started, with a deck of three pages.
+fn planned(meeting_type: MeetingType) -> Log {
+    let mut log = Log::with_node();
+    log.run(Command::SetClusterVersion { version: 5 });
+    let start_time = Some(Timestamp::from_millis(1_000_000));
+    let new = NewMeeting { meeting_type, start_time, ..new_meeting(1) };
+    for command in
+        [Command::CreateMeeting(Arc::new(new)), create(1, None)].into_iter().chain((1..=3).map(|n| add(page(n, 3))))
+    {
+        assert_eq!(log.run(command), Applied::Done);
+    }
+    log
+}
+
+fn start(log: &mut Log) {
+    assert_eq!(log.run(Command::Schedule(ScheduleCommand::Start { meeting: meeting(1) })), Applied::Done);
+}
+
+/// Ends an occurrence of a series, or the rehearsal of a single meeting.
+fn end(log: &mut Log) {
+    assert_eq!(log.run(Command::Schedule(ScheduleCommand::End { meeting: meeting(1) })), Applied::Done);
+}
+
+fn show_all(log: &mut Log) {
+    for n in 1..=3 {
+        assert_eq!(log.run(show(1, None, Some(n), true)), Applied::Done);
+    }
+}
+
+fn shown_pages(log: &Log) -> Vec<u16> {
+    deck(log).slides.iter().flat_map(|slides| slides.shown.iter().copied()).collect()
+}
+
+#[test]
+fn shown_pages_stay_readable_until_a_later_occurrence_opens_the_deck() {
+    for is_hidden_before_the_end in [false, true] {
+        let mut log = planned(MeetingType::Recurring);
+        start(&mut log);
+        show_all(&mut log);
+        if is_hidden_before_the_end {
+            log.run(set_shown(1, false));
+        }
+        end(&mut log);
+        start(&mut log);
+        assert_eq!(shown_pages(&log), [1, 2, 3], "the first group keeps its recap");
+        log.run(show(1, None, None, true));
+        assert_eq!(shown_pages(&log), [1]);
+        log.run(set_shown(1, false));
+        log.run(show(1, None, Some(2), true));
+        assert_eq!(shown_pages(&log), [1, 2], "a break in the same occurrence loses nothing");
+    }
+}
+
+#[test]
+fn a_rehearsal_leaves_no_page_readable() {
+    let mut log = planned(MeetingType::Scheduled);
+    start(&mut log);
+    show_all(&mut log);
+    end(&mut log);
+    assert!(shown_pages(&log).is_empty() && !log.state.is_whiteboard_visible_to(deck(&log), None, false));
+}
+
+#[test]
+fn of_the_pages_shown_before_the_start_only_one_that_is_still_shown_is_readable() {
+    for (is_hidden, readable) in [(false, vec![3]), (true, vec![])] {
+        let mut log = planned(MeetingType::Scheduled);
+        show_all(&mut log);
+        if is_hidden {
+            log.run(set_shown(1, false));
+        }
+        start(&mut log);
+        assert_eq!(shown_pages(&log), readable);
+    }
 }
 
 #[test]
