@@ -37,13 +37,22 @@ impl State {
     /// Adapts a user's devices to their new role, so that none keeps a right that they have lost.
     pub(crate) fn update_device_roles(&mut self, meeting: &Meeting, own: &Participant) {
         let role = role_beside(own);
-        let is_demoted = role == Role::Attendee && gives_devices_roles(meeting);
-        let follows = |one: &&Participant| one.device.is_second() || is_demoted && one.role == Role::Presenter;
+        // A meeting that is no lecture now may have been one when the device got its role, and may become one again.
+        let is_demoted = role == Role::Attendee && self.cluster_version() >= 5;
+        let follows = |one: &&Participant| {
+            one.device.is_second()
+                || is_demoted && one.role == Role::Presenter
+                || is_present(one) && self.needs_presenter_role(meeting, one)
+        };
         let owned = own.user.iter().flat_map(|user| self.devices_of(meeting, user));
         // The own record of a second device can be that of an email link, and so have another user id.
         let linked = self.linked_device(own).filter(|one| one.device.owner != own.user);
         let devices = owned.chain(linked).filter(|one| one.user.is_none() && one.role != role).filter(follows);
-        for device in devices.cloned().collect::<Vec<_>>() {
+        for mut device in devices.cloned().collect::<Vec<_>>() {
+            // An encoder publishes only once, so it can't undo what the permissions have muted. A host's mute stays.
+            if role == Role::Presenter && !device.device.is_second() && device.muted.is_empty() {
+                device.session.iter_mut().flat_map(|open| &mut open.tracks).for_each(|track| track.muted = false);
+            }
             self.put_and_notify(Participant { role, stage: None, reverts_to: None, ..device });
         }
     }

@@ -127,6 +127,34 @@ fn a_hosts_encoder_presents_in_a_lecture_for_as_long_as_they_are_host() {
 }
 
 #[test]
+fn an_encoder_loses_its_role_with_its_owner_between_two_lectures() {
+    let mut log = Log::denying(&[Permission::Camera]);
+    log.assign_role(2, Role::CoHost);
+    second_device::connect_device(&mut log, 4, "bob", "WHIP");
+    publish(&mut log, 4, &CAMERA_ON);
+    permit(&mut log, Permission::Camera, true);
+    log.assign_role(2, Role::Attendee);
+    permit(&mut log, Permission::Camera, false);
+    assert_eq!((log.member(4).role, tracks(&log, 4)), (Role::Attendee, CAMERA_OFF.to_vec()));
+}
+
+#[test]
+fn a_new_co_hosts_running_encoder_is_unmuted_unless_a_host_has_muted_it() {
+    for (is_muted_by_host, expected) in [(false, CAMERA_ON), (true, CAMERA_OFF)] {
+        let mut log = Log::denying(&[]);
+        second_device::connect_device(&mut log, 4, "bob", "WHIP");
+        publish(&mut log, 4, &CAMERA_ON);
+        if is_muted_by_host {
+            set_camera_of(&mut log, 4, true);
+        }
+        permit(&mut log, Permission::Camera, false);
+        assert_eq!(tracks(&log, 4), CAMERA_OFF);
+        log.assign_role(2, Role::CoHost);
+        assert_eq!((log.member(4).role, tracks(&log, 4)), (Role::Presenter, expected.to_vec()));
+    }
+}
+
+#[test]
 fn a_full_meeting_never_keeps_out_a_host_or_their_devices() {
     let mut log = Log::denying(&[]);
     limit(&mut log, 1);
