@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use axum::http::{HeaderValue, StatusCode};
 use futures_util::future::join_all;
 use plenary_api::settings::{Limits, Settings};
+use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ElementId, SlideSize, slide_file};
 use serde_json::{Value, json};
 
@@ -349,4 +350,23 @@ async fn a_visitor_gets_no_page_that_was_shown_in_an_occurrence_that_they_missed
     lesson.enter("ada").await;
     assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()), "she is back");
     assert_eq!(deck.get("host", "/slides/2").await.status, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn the_slides_of_a_host_who_never_joined_are_exported_and_erased_with_them() {
+    let world = World::new();
+    let deck = Deck::new(&world, &meeting(&world).await, "host", 1).await;
+    let exported = async |user: &str| {
+        let export = world.ask("GET", "/api/me/export", Some(&world.token(user)), None).await.json();
+        export["data"]["files"].as_array().expect("a list").len()
+    };
+    let path = format!("/api/meeting/{}/participants", deck.meeting);
+    let invitation = json!({"participants": [{"user_id": "ada", "name": "Ada", "email": "ada@example.org"}]});
+    let invited = world.ask("POST", &path, Some(&world.token("host")), Some(&invitation)).await;
+    assert!(invited.status.is_success(), "{}", invited.text);
+    assert_eq!((exported("host").await, exported("ada").await), (2, 0), "a page has two images");
+
+    let erased = world.ask("DELETE", "/api/me", Some(&world.token("host")), None).await;
+    assert!(erased.status.is_success(), "{}", erased.text);
+    assert_eq!(world.directory.read_local().files(deck.meeting.parse().expect("an id")).count(), 0);
 }

@@ -9,12 +9,13 @@ use axum::body::{Body, Bytes};
 use futures_util::stream::try_unfold;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
-    Caption, ConsentAnswer, InvitationId, KeyId, MailId, MeetingId, Message, Participant, ParticipantId, Question,
-    RoomVisit, SubjectId, TenantId, UserId,
+    Caption, ConsentAnswer, File, InvitationId, KeyId, MailId, MeetingId, Message, Participant, ParticipantId,
+    Question, RoomVisit, SubjectId, TenantId, UserId,
 };
 use plenary_directory::state::{Need, PersonIdentity, State};
 use serde::Serialize;
 use serde_json::json;
+use uuid::Uuid;
 
 use super::view::{
     Exported, ExportedCaption, ExportedConsent, ExportedDrawing, ExportedReactions, ExportedVisit, ExportedVote,
@@ -38,6 +39,9 @@ use crate::room_bus::Element;
 
 /// A chunk is sent as soon as it reaches this size.
 const CHUNK_BYTES: usize = 64 * 1024;
+
+/// The uploader of the slides that a host has added without having joined.
+const UNJOINED: ParticipantId = ParticipantId::from_uuid(Uuid::nil());
 
 /// A piece of the export that has not been written yet.
 enum Item {
@@ -107,6 +111,7 @@ pub(crate) enum Recipient {
 /// An export in progress.
 struct Export {
     app: App,
+    user: UserId,
     recipient: Recipient,
     /// One snapshot of the state, so that all chunks about resident meetings come from the same revision.
     state: Arc<State>,
@@ -129,9 +134,9 @@ pub(crate) async fn export(
     recipient: Recipient,
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let (revision, owner) = (state.revision(), tenant.to_string());
-    let (items, text) = (VecDeque::new(), Vec::new());
-    let export = Export { app: app.clone(), recipient, state, loaded: None, items, end: None, text, is_first: true };
-    let export = export.plan(&owner, tenant, user).await?;
+    let (app, items, text) = (app.clone(), VecDeque::new(), Vec::new());
+    let export = Export { app, user, recipient, state, loaded: None, items, end: None, text, is_first: true };
+    let export = export.plan(&owner, tenant).await?;
     let chunks = try_unfold((export, owner), |(mut export, owner)| async move {
         if let Some(meeting) = export.missing_meeting() {
             export.load(meeting).await?;
@@ -147,11 +152,23 @@ fn has_archives(state: &State, meeting: MeetingId) -> bool {
     !state.archives_for(meeting, Need::Everything).is_empty()
 }
 
+/// Whether a file is a page of a user's own deck.
+fn is_slide_of(state: &State, file: &File, user: &UserId) -> bool {
+    let slides = file.whiteboard.and_then(|id| state.whiteboard(file.meeting, id)?.slides.as_deref());
+    slides.is_some_and(|slides| slides.owner.as_ref() == Some(user))
+}
+
+/// Finds the slides that a user has added to a meeting without having joined it.
+fn unjoined_slides(state: &State, meeting: MeetingId, user: &UserId) -> Option<(Kind, MeetingId, ParticipantId)> {
+    let has_any = state.files(meeting).any(|file| file.participant == UNJOINED && is_slide_of(state, file, user));
+    has_any.then_some((Kind::Files, meeting, UNJOINED))
+}
+
 impl Export {
     /// Finds the person's data. This reads each of their archives, so an unreadable one fails the request before the
     /// response begins.
-    async fn plan(mut self, owner: &str, tenant: TenantId, user: UserId) -> Result<Self, Problem> {
-        let (app, state) = (self.app.clone(), Arc::clone(&self.state));
+    async fn plan(mut self, owner: &str, tenant: TenantId) -> Result<Self, Problem> {
+        let (app, state, user) = (self.app.clone(), Arc::clone(&self.state), self.user.clone());
         let in_memory = move || {
             let identity = state.identity_of(&tenant, &user);
             let kinds = |one: &Participant| {
@@ -159,7 +176,10 @@ impl Export {
                 Kind::of(&state, one).map(move |kind| (kind, meeting, id))
             };
             let resident = state.participants_of(&identity).filter(|one| !has_archives(&state, one.meeting));
-            let found: Found = resident.flat_map(kinds).collect();
+            let mut found: Found = resident.flat_map(kinds).collect();
+            let mut meetings = state.meetings_naming_person(&identity);
+            meetings.extend(state.participants_of(&identity).map(|one| one.meeting));
+            found.extend(meetings.into_iter().filter_map(|meeting| unjoined_slides(&state, meeting, &user)));
             let series = state.participants_of(&identity).map(|one| one.meeting).filter(|id| has_archives(&state, *id));
             let archives: BTreeSet<MeetingId> = state.archives_of(&identity).chain(series).collect();
             (identity, found, archives)
@@ -182,6 +202,7 @@ impl Export {
         let state = self.state_for(meeting);
         let records: Vec<Participant> =
             state.participants_of(identity).filter(|one| one.meeting == meeting).cloned().collect();
+        found.extend(unjoined_slides(&state, meeting, &self.user));
         *identity = state.with_entered_addresses(identity.clone(), &records);
         for (kind, id) in records.iter().flat_map(|one| Kind::of(&state, one).map(|kind| (kind, one.id))) {
             self.write_data(kind, meeting, id);
@@ -339,7 +360,9 @@ impl Export {
                 }
             }
             Kind::Files => {
-                let theirs = state.files(meeting).filter(|file| file.participant == id);
+                let user = self.user.clone();
+                let uploaded = state.files(meeting).filter(|file| file.participant == id);
+                let theirs = uploaded.filter(|file| id != UNJOINED || is_slide_of(&state, file, &user));
                 for file in
                     theirs.filter(|file| is_own || file.slide.is_some() || state.is_file_visible_to(file, None, true))
                 {

@@ -365,7 +365,8 @@ impl State {
     }
 
     /// The meetings that may list a person as creator or invitee. Meetings that they only joined are not included.
-    pub(crate) fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
+    #[must_use]
+    pub fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
         let addresses = identity.addresses.iter().map(String::as_str);
         self.meetings_naming(&identity.tenant, addresses.chain([identity.user.as_str()]))
     }
