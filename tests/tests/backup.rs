@@ -106,6 +106,22 @@ impl Post {
     }
 }
 
+/// A node checks only an image's signature.
+const SLIDE: &str = "RIFF0000WEBPVP8 a page";
+
+/// Adds a deck with one page, and returns the page's path.
+async fn add_slide(host: &Rest, meeting: &Meeting) -> Result<String> {
+    let path = format!("/api/meeting/{}/whiteboards", meeting.id);
+    let deck = host.post(&path, json!({"name": "Talk", "slides": true})).await?.success()?;
+    let page = format!("{path}/{}/slides/1", deck["data"]["id"].as_str().context("a deck")?);
+    let parts = ["small", "large"]
+        .map(|size| format!("--part\r\nContent-Disposition: form-data; name=\"{size}\"\r\n\r\n{SLIDE} {size}\r\n"));
+    let upload = host.request(Method::PUT, &format!("{page}?pages=1&width=1600&height=900"));
+    let upload = upload.header("content-type", "multipart/form-data; boundary=part");
+    upload.body(format!("{}--part--\r\n", parts.concat())).send().await?.error_for_status()?;
+    Ok(page)
+}
+
 /// Connects the host, who can then write to the chat.
 async fn enter(cluster: &Cluster, number: usize, meeting: &Meeting) -> Result<Signalling> {
     let joined =
@@ -163,6 +179,7 @@ async fn everything_acknowledged_before_a_backup_survives_the_loss_of_all_nodes(
         Ok((is_archived && stored.sum::<Result<usize>>()? >= 6).then_some(()))
     })
     .await?;
+    let slide = add_slide(&cluster.host(1)?, &meeting).await?;
 
     // Two writers add files, and a third one deletes each of its files immediately.
     let (acknowledged, count) = (Mutex::new(vec![archived]), AtomicUsize::new(0));
@@ -202,6 +219,10 @@ async fn everything_acknowledged_before_a_backup_survives_the_loss_of_all_nodes(
     let (host, anybody) = (cluster.host(1)?, cluster.node(1).rest()?);
     for post in &posts {
         post.check(&host).await?;
+    }
+    for size in ["small", "large"] {
+        let image = host.text(&format!("{slide}?size={size}")).await?;
+        ensure!(image == format!("{SLIDE} {size}"), "the {size} image of the slide differs");
     }
     ensure!(host.get(&format!("/api/meeting/{}", later.id)).await?.status == 404, "a later meeting is there");
     let track = first_track(&host, &meeting).await?;

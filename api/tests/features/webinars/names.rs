@@ -1,5 +1,9 @@
 //! Searches everything that attendees can receive for one who does all but speak and write.
 
+use std::sync::Arc;
+
+use plenary_directory::directory::Directory as _;
+use plenary_directory::state::{Event, EventKind};
 use serde_json::{Value, json};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::Message;
@@ -44,6 +48,30 @@ async fn no_attendee_learns_a_silent_attendees_name() {
         search("after it").await;
         assert_eq!(world.archive().await, 1);
         search("in the archive").await;
+    }
+}
+
+#[tokio::test]
+async fn the_roster_after_missed_events_has_no_other_attendee() {
+    let webinar = Webinar::new().await;
+    let (pages, silent) = (open_pages(&webinar).await, webinar.enter(SILENT).await);
+    let clients: Vec<&Socket> = pages.iter().map(|page| &page.socket).collect();
+    webinar.settle(&clients).await;
+    let resets =
+        |page: &Page| page.frames().iter().filter(|one| one["type"] == "roster" && one["reset"] == true).count();
+    let before = pages.each_ref().map(resets);
+
+    // More events than the hub can queue for a meeting make it reset every session.
+    let directory = &webinar.server.world.directory;
+    let (state, meeting) = (directory.read_local(), webinar.id.parse().unwrap());
+    let event = Event { revision: state.revision(), ordinal: 0, kind: EventKind::AudienceChanged { meeting, size: 1 } };
+    directory.changes().publish(&state, Some(&vec![Arc::new(event); 100_000]));
+    // The first change may be part of the reset; the second follows it.
+    webinar.settle(&clients).await;
+    webinar.settle(&clients).await;
+    for (page, before) in pages.iter().zip(before) {
+        assert!(resets(page) > before, "{:#?}", page.frames());
+        assert!(!page.has_received(SILENT) && !page.has_received(&silent.id), "{:#?}", page.frames());
     }
 }
 
