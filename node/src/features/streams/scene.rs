@@ -1,6 +1,8 @@
 //! Decides who and what a stream shows.
 
-use plenary_directory::model::{DuplicateNames, MeetingId, MeetingStatus, Participant, ParticipantId, Role, Source};
+use plenary_directory::model::{
+    DuplicateNames, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Role, Source,
+};
 use plenary_directory::state::State;
 
 use super::CANVAS;
@@ -76,7 +78,14 @@ pub(super) fn people(state: &State, meeting: MeetingId) -> Vec<Person> {
     // A consent outlasts a webinar's stage, and would leave the attendee's name in the picture.
     let is_streamed =
         |one: &&Participant| one.room.is_none() && state.may_stream(meeting, one.id) && !state.is_off_stage(one);
-    state.connected(meeting).filter(is_streamed).map(person).collect()
+    state.connected(meeting).chain(reconnecting_presenter(state, meeting)).filter(is_streamed).map(person).collect()
+}
+
+/// Slides need no session, so they stay while their presenter reloads the page or moves to another node.
+fn reconnecting_presenter(state: &State, meeting: MeetingId) -> Option<&Participant> {
+    let mut shown = state.whiteboards(meeting).filter(|one| one.is_shown && one.room.is_none());
+    let presenter = shown.find_map(|deck| deck.slides.as_ref()?.presenter)?;
+    state.participant(meeting, presenter).filter(|one| one.status == ParticipantStatus::Reconnecting)
 }
 
 impl Person {

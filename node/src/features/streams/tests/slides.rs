@@ -1,13 +1,13 @@
 //! Slides in a live stream.
 
-use plenary_directory::model::{ConsentSource, WhiteboardId};
+use plenary_directory::model::{ConsentSource, SessionId, WhiteboardId};
 use plenary_directory::state::{Command, StreamCommand, WhiteboardCommand};
 use serde_json::json;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::super::Task;
 use super::super::slides::SlidePicture;
+use super::super::{Task, scene};
 use super::cluster::{Cluster, MEETING, NODES};
 use super::*;
 use crate::features::whiteboards::testing::{add_deck, drawn, show_slide};
@@ -58,6 +58,27 @@ async fn the_picture_has_the_current_page_and_the_drawings_of_those_who_agree() 
         result = cluster.node(NODES[0]).draw_slides(Task::of(&cluster.stream()), sender) => panic!("{result:?}"),
         () = lecture => {}
     }
+}
+
+#[tokio::test]
+async fn a_presenter_who_reloads_stays_until_they_withdraw_or_leave() {
+    let ((cluster, _folders), meeting) = (Cluster::of_three(5).await, MEETING);
+    let (ada, bob) = (cluster.join_and_agree(1, "Ada").await, cluster.join_and_agree(2, "Bob").await);
+    add_deck(&cluster.directory, &*cluster.storage, meeting, DECK, &[ada]).await;
+    cluster.run(show_slide(meeting, DECK, ada, 1)).await;
+    let streamed = || Vec::from_iter(scene::people(&cluster.state(), meeting).iter().map(|one| one.id));
+    for (participant, number) in [(ada, 1), (bob, 2)] {
+        let session = SessionId::from_uuid(Uuid::from_u128(number));
+        cluster.run(Command::CloseSession { meeting, participant, session, left: false }).await;
+    }
+    assert_eq!(streamed(), [ada]);
+    for agrees in [false, true] {
+        let (participant, given_by) = (ada, ConsentSource::Person);
+        cluster.run(Command::Stream(StreamCommand::Consent { meeting, participant, agrees, given_by })).await;
+        assert_eq!(streamed().contains(&ada), agrees);
+    }
+    cluster.run(Command::LeaveMeeting { meeting, participant: ada }).await;
+    assert!(streamed().is_empty());
 }
 
 #[tokio::test]
