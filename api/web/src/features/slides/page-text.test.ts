@@ -14,3 +14,16 @@ it('keeps the lines of a page, without control characters', () => {
 it('cuts a long text between characters', () => {
   expect(textOf([{ str: `a${'😀'.repeat(2000)}`, hasEOL: false }])).toBe(`a${'😀'.repeat(999)}`);
 });
+
+/** One line, whose runs are painted `step` apart. */
+const painted = (texts: string[], step = 10): string =>
+  textOf(texts.map((str, index) => ({ str, hasEOL: false, transform: [9, 0, 0, 9, 500 + index * step, 40] })));
+
+it('reads Arabic from the right, and the numbers and Latin words in it from the left', () => {
+  const [lesson, heat] = ['درس', 'الحرارة'];
+  const letters = (word: string): string[] => [...word].reverse();
+  expect(painted([...letters(heat), ' ', '١', '٢', ' ', ...letters(lesson)])).toBe(`${lesson} ١٢ ${heat}`);
+  expect(painted(['Otto', ' ', 'AG', ' ', heat, ' ', lesson])).toBe(`${lesson} ${heat} Otto AG`);
+  expect(painted(['Heat is', ' ', ...letters(heat), ' ', 'in Arabic'])).toBe(`Heat is ${heat} in Arabic`);
+  expect(painted([lesson, ' ', heat], -10)).toBe(`${lesson} ${heat}`);
+});
