@@ -26,8 +26,7 @@
 
   function titleOf({ name, whiteboard_name: whiteboard }: RecordedFile): string {
     const [kind = '', extension = ''] = name.split('.');
-    const title = whiteboard === null ? (words.kinds[kind] ?? kind) : recordingsText.player.whiteboard(whiteboard);
-    return words.withFormat(title, extension);
+    return words.withFormat(whiteboard ?? words.kinds[kind] ?? kind, extension);
   }
 
   const titleOfTrack = ({ participant_name: person, source }: RecordedTrack): string =>

@@ -125,9 +125,8 @@ export const recordingsText = translated('recordings', {
     automatic: 'Automatic',
     composite: 'Combined video',
     screen: (name: string) => `${name}'s screen`,
-    /** The default names already contain the word "Whiteboard". A deleted whiteboard has no name. */
-    whiteboard: (name: string | null) =>
-      name === null ? 'Whiteboard' : name.startsWith('Whiteboard') ? name : `Whiteboard “${name}”`,
+    /** In place of a name that was deleted, or is hidden from the viewer. A recording lists slides as whiteboards. */
+    whiteboard: 'Whiteboard or slides',
     unknown: 'Someone',
     noVideo: 'No video',
     loading: 'Loading…',

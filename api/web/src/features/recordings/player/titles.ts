@@ -7,8 +7,7 @@ import type { Chapter, Medium } from './media';
 export function titleOfMedium({ tracks, whiteboards }: RecordingDetails, { name, kind }: Medium): string {
   const words = recordingsText.player;
   if (kind === 'composite') return words.composite;
-  if (kind === 'whiteboard')
-    return words.whiteboard(whiteboards.find((one) => one.name === name)?.whiteboard_name ?? null);
+  if (kind === 'whiteboard') return whiteboards.find((one) => one.name === name)?.whiteboard_name ?? words.whiteboard;
   const person = tracks.find((track) => track.name === name)?.participant_name ?? words.unknown;
   return kind === 'screen' ? words.screen(person) : person;
 }
@@ -16,6 +15,6 @@ export function titleOfMedium({ tracks, whiteboards }: RecordingDetails, { name,
 export function titleOfChapter({ kind, name, missing }: Chapter): string {
   const words = recordingsText.player;
   if (kind === 'gap') return recordingsText.chapters.gaps[missing ?? 'none'];
-  if (kind === 'whiteboard') return words.whiteboard(name);
+  if (kind === 'whiteboard') return name ?? words.whiteboard;
   return kind === 'screen' ? words.screen(name ?? words.unknown) : (name ?? words.unknown);
 }
