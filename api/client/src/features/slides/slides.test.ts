@@ -93,3 +93,11 @@ it('cancels an upload', async () => {
   await expect(upload).rejects.toMatchObject({ name: 'AbortError' });
   expect(fetch.mock.calls[0]?.[1]?.signal?.aborted).toBe(true);
 });
+
+it('repeats an upload before the meeting while the cluster recovers', async () => {
+  const { fetch, slides } = outsideCall(refusal(503, 'NO_QUORUM'));
+  const added = slides.add('deck', 1, 1, SLIDE);
+  await pass(1000);
+  await added;
+  expect(fetch).toHaveBeenCalledTimes(2);
+});

@@ -4,6 +4,7 @@ import { ApiError, PlenaryError } from '../../errors';
 import type { Meeting } from '../../meeting';
 import type { SlideInfo } from '../../protocol/messages';
 import { uniqueKey, type Api, type Method, type RequestOptions } from '../../rest/api';
+import { withRetries } from '../../rest/retry';
 import type { Untyped } from '../../rest/routes';
 
 /** A page as two images of the same type: WebP, JPEG or PNG. */
@@ -55,7 +56,13 @@ export class Slides {
   static of(api: Api, meeting: string): Slides {
     return new Slides({
       phase: 'idle',
-      rest: (method, path, body, options) => api.inMeeting(meeting, method, path, body, options),
+      // An upload takes minutes, and must outlast the loss of a node as it does in a call.
+      rest: (method, path, body, options) =>
+        withRetries(
+          method,
+          () => api.inMeeting(meeting, method, path, body, options),
+          () => method === 'PUT',
+        ),
       download: (path) => api.download(meeting, path),
       request: () => Promise.reject(new PlenaryError('NOT_JOINED', 'join the meeting first')),
     });
