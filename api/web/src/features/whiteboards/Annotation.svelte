@@ -6,6 +6,7 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { whiteboardsText } from './en';
+  import PictureLayer from './PictureLayer.svelte';
   import { drawOnScreen } from './whiteboard-actions';
   import WhiteboardEditor from './WhiteboardEditor.svelte';
   import type { WhiteboardState } from './whiteboards.svelte';
@@ -38,14 +39,7 @@
 </script>
 
 {#if annotation}
-  <div
-    class="picture"
-    style:left="{picture.left}px"
-    style:top="{picture.top}px"
-    style:width="{picture.width}px"
-    style:height="{picture.height}px"
-    data-testid="annotation"
-  >
+  <PictureLayer {picture} testid="annotation">
     <WhiteboardEditor
       {whiteboards}
       {roster}
@@ -57,7 +51,7 @@
       rect={placed}
       over={picture.width}
     />
-  </div>
+  </PictureLayer>
 {/if}
 {#if mayDraw && !isDrawing}
   <button
@@ -73,13 +67,9 @@
 {/if}
 
 <style>
-  .picture,
-  button {
-    position: absolute;
-  }
-
   /* Place the button beside the tile's menu. */
   button {
+    position: absolute;
     z-index: 1;
     top: 6px;
     inset-inline-end: 52px;

@@ -14,6 +14,7 @@
   import type { Roster } from '../participants/roster.svelte';
   import { whiteboardsText as words } from './en';
   import { presenterOf } from './presenter';
+  import TileFrame from './TileFrame.svelte';
   import { whiteboardActions } from './whiteboard-actions';
   import WhiteboardEditor from './WhiteboardEditor.svelte';
   import type { WhiteboardState } from './whiteboards.svelte';
@@ -53,17 +54,7 @@
   }
 </script>
 
-<section
-  class="outlined flex-column themed"
-  aria-label={whiteboard.name}
-  data-testid="whiteboard"
-  data-whiteboard={whiteboard.id}
-  style:inset-inline-start="{rect.left}px"
-  style:top="{rect.top}px"
-  style:width="{rect.width}px"
-  style:height="{rect.height}px"
-  {@attach returnFocus}
->
+<TileFrame {whiteboard} {rect} testid="whiteboard">
   <header class="flex-row">
     <Icon name="whiteboard" size={18} />
     <h2 class="truncate">{whiteboard.name}</h2>
@@ -113,15 +104,9 @@
       bind:follows
     />
   </div>
-</section>
+</TileFrame>
 
 <style>
-  section {
-    position: absolute;
-    z-index: 2;
-    overflow: hidden;
-  }
-
   header {
     flex: none;
     gap: 0.5rem;
