@@ -8,7 +8,6 @@
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import IconButton from '../../ui/IconButton.svelte';
-  import { returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Rect } from '../../ui/rect';
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
@@ -16,6 +15,8 @@
   import type { Roster } from '../participants/roster.svelte';
   import { mayPresent } from '../whiteboards/decks';
   import { whiteboardsText } from '../whiteboards/en';
+  import PictureLayer from '../whiteboards/PictureLayer.svelte';
+  import TileFrame from '../whiteboards/TileFrame.svelte';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import { deckActions } from './deck-actions';
   import { isClickerKey, targetOf } from './keys';
@@ -65,6 +66,7 @@
   const ready = $derived(whiteboard.slides?.ready ?? 0);
   const isShown = $derived(whiteboards.shown?.id === id);
   const isPresenter = $derived(mayPresent(whiteboard, permissions, roster.selfId));
+  const isPresenting = $derived(isShown && whiteboard.slides?.presenter === roster.selfId);
   const closesForAll = $derived(isShown && (isPresenter || canModerate(roster.self)));
   const mayDraw = $derived(isShown && permissions.denial('draw') === undefined);
   const isDrawing = $derived(mayDraw && whiteboards.drawingOnSlides === id);
@@ -85,6 +87,8 @@
   /** The page whose image is visible. */
   let visible = $state.raw<{ page: number; ratio: number } | undefined>();
   let [width, height] = $state([0, 0]);
+  /** This stays set, so that a lecturer's clicker keeps working after a co-host has turned a page. */
+  let hasPresented = false;
 
   const report = (title: string) => (cause: unknown) =>
     notices.show({ key: 'action', title, text: callErrorMessage(cause) });
@@ -101,7 +105,7 @@
 
   function onkeydown(event: KeyboardEvent): void {
     const place = available.indexOf(page ?? 0) + 1;
-    const to = place === 0 ? undefined : available[(targetOf(event, place, available.length) ?? 0) - 1];
+    const to = place === 0 ? undefined : available[(targetOf(event, place, available.length, hasPresented) ?? 0) - 1];
     if (to === undefined) return;
     event.preventDefault();
     event.stopPropagation();
@@ -111,11 +115,13 @@
   function onkeydowncapture(event: KeyboardEvent): void {
     if (isClickerKey(event)) onkeydown(event);
     // A clicker's button for starting a slide show sends F5, which would reload the page.
-    const isPresenting = isShown && whiteboard.slides?.presenter === roster.selfId;
     if (isPresenting && event.key === 'F5' && !event.ctrlKey) event.preventDefault();
   }
 
   $effect(() => turns.follow());
+  $effect(() => {
+    if (isPresenting) hasPresented = true;
+  });
   $effect(() => on.onframe({ width, height, ratio: visible?.ratio ?? (slide ? slide.width / slide.height : 1) }));
   $effect(() => {
     if (isShown || ready === 0) return;
@@ -137,17 +143,7 @@
 
 <svelte:window {onkeydown} {onkeydowncapture} />
 
-<section
-  class="outlined flex-column themed"
-  aria-label={whiteboard.name}
-  data-testid="slides-tile"
-  data-whiteboard={id}
-  style:inset-inline-start="{rect.left}px"
-  style:top="{rect.top}px"
-  style:width="{rect.width}px"
-  style:height="{rect.height}px"
-  {@attach returnFocus}
->
+<TileFrame {whiteboard} {rect} testid="slides-tile">
   <header class="flex-row">
     <h2 class="truncate" class:visually-hidden={rect.width < NARROW_PX && available.length > 0}>{whiteboard.name}</h2>
     {#if !isShown}<span class="truncate panel-hint">{whiteboardsText.onlyYou}</span>{/if}
@@ -197,13 +193,7 @@
     bind:clientHeight={height}
     {@attach on.gestures}
   >
-    <div
-      class="page"
-      style:left="{picture.left}px"
-      style:top="{picture.top}px"
-      style:width="{picture.width}px"
-      style:height="{picture.height}px"
-    >
+    <PictureLayer {picture}>
       {#if page !== undefined}
         <SlideImage
           {images}
@@ -226,18 +216,12 @@
           rect={{ ...picture, left: rect.left + picture.left, top: rect.top + picture.top }}
         />
       {/if}
-    </div>
+    </PictureLayer>
   </div>
   {#if slide}<SlideText {slide} {pages} />{/if}
-</section>
+</TileFrame>
 
 <style>
-  section {
-    position: absolute;
-    z-index: 2;
-    overflow: hidden;
-  }
-
   header {
     flex: none;
     flex-wrap: wrap;
@@ -270,9 +254,5 @@
     outline: none;
     touch-action: none;
     user-select: none;
-  }
-
-  .page {
-    position: absolute;
   }
 </style>

@@ -59,10 +59,16 @@ describe('an import', () => {
 });
 
 describe('keys', () => {
-  function press(html: string, key: string, page = 3, more: KeyboardEventInit = {}): number | undefined {
+  function press(
+    html: string,
+    key: string,
+    page = 3,
+    more: KeyboardEventInit = {},
+    presents = true,
+  ): number | undefined {
     const outer = document.body.appendChild(Object.assign(document.createElement('div'), { innerHTML: html }));
     let result: number | undefined;
-    outer.onkeydown = (event) => void (result = targetOf(event, page, 5));
+    outer.onkeydown = (event) => void (result = targetOf(event, page, 5, presents));
     outer
       .querySelector('button, textarea')
       ?.dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true, ...more }));
@@ -79,6 +85,11 @@ describe('keys', () => {
   it('are left to text fields, except for those of a clicker', () => {
     const keys = ['ArrowRight', 'End', 'PageDown'];
     expect(keys.map((key) => press('<textarea></textarea>', key))).toEqual([undefined, undefined, 4]);
+  });
+
+  it('are all left to the text fields of someone who only could present', () => {
+    expect(press('<textarea></textarea>', 'PageDown', 3, {}, false)).toBeUndefined();
+    expect(press('<button></button>', 'PageDown', 3, {}, false)).toBe(4);
   });
 
   it("are left to dialogs and to the browser's shortcuts", () => {
