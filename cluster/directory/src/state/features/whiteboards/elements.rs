@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use super::{DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, PURGE_BATCH, WHITEBOARD_ELEMENTS_MAX, WhiteboardSize};
+use super::{
+    DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, PURGE_BATCH, WHITEBOARD_ELEMENTS_MAX, WhiteboardSize,
+};
 use crate::model::{ElementId, ElementVersion, MeetingId, Whiteboard, WhiteboardElement, WhiteboardId};
 use crate::state::State;
 use crate::state::features::privacy::erasure::is_forgotten;
