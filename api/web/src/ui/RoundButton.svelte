@@ -150,10 +150,11 @@
 
   .badge {
     position: absolute;
-    top: -2px;
-    inset-inline-end: -2px;
+    /* Far enough out that "99+" leaves the icon recognisable. */
+    top: -7px;
+    inset-inline-end: -4px;
     min-width: 1.75em;
-    padding: 0 0.45em;
+    padding: 0 0.3em;
     border-radius: 1em;
     background: var(--accent);
     color: var(--on-accent);

@@ -47,9 +47,14 @@
     cursor: pointer;
   }
 
+  /* Keeps a label of two lines apart from its neighbours. */
+  label > span {
+    padding-block: 0.25rem;
+  }
+
   small {
     display: block;
-    padding-bottom: 0.5rem;
+    padding-bottom: 0.25rem;
     font-size: 0.82rem;
     line-height: 1.35;
   }

@@ -35,6 +35,7 @@
   >
     <Icon name="back" size={20} />
   </button>
+  <span class="people"><Icon name="people" size={18} /></span>
   <span>{text.controls.page(page + 1, pages)}</span>
   <span class="visually-hidden" role="status">{announcement}</span>
   <button
@@ -70,5 +71,16 @@
 
   button:disabled {
     opacity: 0.4;
+  }
+
+  .people {
+    display: none;
+  }
+
+  /* On a phone, the pager is centred below the slides, and would seem to turn them. */
+  @media (max-width: 560px) {
+    .people {
+      display: flex;
+    }
   }
 </style>

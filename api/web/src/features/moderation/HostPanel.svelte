@@ -189,6 +189,7 @@
   .limit {
     justify-content: space-between;
     gap: 0.8rem;
+    margin-top: 0.25rem;
   }
 
   .limit small {

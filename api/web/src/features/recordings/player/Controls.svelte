@@ -161,5 +161,10 @@
     input {
       display: none;
     }
+
+    /* Any wider, it would push the last button into a third row. */
+    .pictures {
+      max-width: 8rem;
+    }
   }
 </style>

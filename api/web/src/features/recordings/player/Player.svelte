@@ -131,7 +131,13 @@
         </span>
       </div>
     {:else if name !== undefined}
-      <span class="name truncate" data-testid="shown-name">{name}</span>
+      <span
+        class="name truncate"
+        class:content={['screen', 'whiteboard'].includes(playback.picture.kind)}
+        data-testid="shown-name"
+      >
+        {name}
+      </span>
     {/if}
     {#if playback.isWaiting && playback.isPlaying}<p class="note" role="status">{words.loading}</p>{/if}
     {#if hasCaptions}<CaptionLines {lines} {size} />{/if}
@@ -209,6 +215,17 @@
     top: 0.7rem;
     inset-inline-start: 0.7rem;
     max-width: calc(100% - 1.4rem);
+  }
+
+  /* The name would cover the title of a slide, so it appears only under a mouse. The chapters also have it. */
+  .content {
+    opacity: 0;
+  }
+
+  @media (hover: hover) {
+    .picture:hover .content {
+      opacity: 1;
+    }
   }
 
   .note {
