@@ -40,7 +40,7 @@ export class RecordingState {
     readonly keepAccess: () => void,
   ) {
     this.client = new Recordings(meeting);
-    this.client.on('changed', () => this.#changed());
+    this.client.on('changed', () => this.#changed(meeting.me?.breakout_room));
     this.client.on('asked', () => (this.isAskedAgain = this.consent !== 'agreed'));
     meeting.on('joined', () => {
       const prepared = this.#prepared;
@@ -86,13 +86,14 @@ export class RecordingState {
     await this.client.start();
   }
 
-  #changed(): void {
+  #changed(room: string | undefined): void {
     const { client, current: before } = this;
     const { list, current } = client;
     Object.assign(this, { current, consent: client.consent, consents: client.consents });
     this.#isNeeded = client.consentNeeded;
     if (current !== undefined) this.wasRecorded = true;
-    const change = recordingChange(before, current);
+    // The recording of a room that the user has left has not stopped.
+    const change = recordingChange(before?.room === room ? before : undefined, current);
     // The consent prompt already says that recording has started.
     if (change !== undefined && !(change === 'started' && this.asks)) {
       const own = change === 'ended' || this.consent === undefined ? '' : recordingText.you[this.consent];

@@ -89,6 +89,14 @@ it('follows the server, and says what changes', () => {
   expect(notices.shown, 'others were there before').toHaveLength(2);
 });
 
+it('does not say that a recording has stopped when the user only leaves its room', () => {
+  tellRecordings([recording('active')], { consent: 'agreed' });
+  notices.dismiss('recording');
+  Object.assign(meeting, { me: { breakout_room: 'b1' } });
+  tell('room');
+  expect([recordings.current, shown()]).toEqual([undefined, []]);
+});
+
 it('shows hosts a problem until it is resolved', () => {
   tellRecordings([recording('active', { problem: 'the disk is full' })]);
   vi.advanceTimersByTime(60_000);
