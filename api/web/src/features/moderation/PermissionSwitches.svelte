@@ -27,7 +27,7 @@
   {@const isDenied = denied.includes(name)}
   {@const isLocked = isDenied && locked.includes(`attendee_permissions.${name}`)}
   {@const hint = isLocked ? everyoneText.lockedByPolicy : hints[name]}
-  <!-- People know this permission by its opposite: "Mute people when they join". -->
+  <!-- People know this permission by its opposite: "Attendees join muted". -->
   {@const isInverted = name === 'join_unmuted'}
   {@const isImplied = isInverted && denied.includes('unmute')}
   <Switch

@@ -37,7 +37,7 @@ export const permissionsText = translated('permissions', {
     share_files: 'Share files',
     draw: 'Draw on whiteboards and shared screens',
     see_attendees: 'See other attendees',
-    join_unmuted: 'Mute people when they join',
+    join_unmuted: 'Attendees join muted',
   },
   notPossible: 'Not available',
   denied: {
@@ -65,7 +65,8 @@ export const everyoneText = translated('everyone', {
   lock: 'Lock the meeting',
   lockHint: 'No one new can join.',
   waitingRoom: 'Waiting room',
-  waitingRoomHint: "People who aren't invited wait until a host admits them.",
+  waitingRoomHint:
+    "People who aren't invited wait until a host admits them. Depending on the meeting, invitees wait too.",
   lockedByPolicy: 'Locked by your organisation.',
   waitingRoomFixed: "As the acting host, you can't turn the waiting room off.",
   limit: 'Participant limit',

@@ -570,7 +570,7 @@ export const call: CallTexts = {
       draw: 'Auf Whiteboards und geteilten Bildschirmen zeichnen',
       camera: 'Ihre Kamera einschalten',
       see_attendees: 'Andere Teilnehmer sehen',
-      join_unmuted: 'Personen beim Beitritt stummschalten',
+      join_unmuted: 'Teilnehmer treten stummgeschaltet bei',
     },
     notPossible: 'Nicht verfügbar',
     denied: {
@@ -596,7 +596,8 @@ export const call: CallTexts = {
     lock: 'Meeting sperren',
     lockHint: 'Es kann niemand mehr hinzukommen.',
     waitingRoom: 'Warteraum',
-    waitingRoomHint: 'Wer nicht eingeladen ist, wartet auf den Einlass durch einen Host.',
+    waitingRoomHint:
+      'Wer nicht eingeladen ist, wartet auf den Einlass durch einen Host. Je nach Meeting gilt das auch für Eingeladene.',
     lockedByPolicy: 'Von Ihrer Organisation festgelegt.',
     waitingRoomFixed: 'Als Host in Vertretung können Sie den Warteraum nicht deaktivieren.',
     sound: 'Ton abspielen, wenn jemand wartet',

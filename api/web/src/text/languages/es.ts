@@ -553,7 +553,7 @@ export const call: CallTexts = {
       draw: 'Dibujar en pizarras y pantallas compartidas',
       camera: 'Activar su cámara',
       see_attendees: 'Ver a los demás asistentes',
-      join_unmuted: 'Silenciar a las personas al unirse',
+      join_unmuted: 'Los asistentes se unen silenciados',
     },
     notPossible: 'No disponible',
     denied: {
@@ -579,7 +579,8 @@ export const call: CallTexts = {
     lock: 'Bloquear la reunión',
     lockHint: 'Nadie más puede unirse.',
     waitingRoom: 'Sala de espera',
-    waitingRoomHint: 'Las personas sin invitación esperan hasta que un anfitrión las admite.',
+    waitingRoomHint:
+      'Las personas sin invitación esperan hasta que un anfitrión las admite. Según la reunión, los invitados también.',
     lockedByPolicy: 'Bloqueado por su organización.',
     waitingRoomFixed: 'Como anfitrión temporal, no puede desactivar la sala de espera.',
     sound: 'Avisar con un sonido cuando alguien espere',

@@ -597,7 +597,7 @@ export const call: CallTexts = {
       draw: 'Dessiner sur les tableaux blancs et les écrans partagés',
       camera: 'Activer leur caméra',
       see_attendees: 'Voir les autres participants',
-      join_unmuted: 'Couper le micro à l’arrivée',
+      join_unmuted: 'Les participants arrivent micro coupé',
     },
     notPossible: 'Non disponible',
     denied: {
@@ -623,7 +623,8 @@ export const call: CallTexts = {
     lock: 'Verrouiller la réunion',
     lockHint: 'Plus personne ne peut entrer.',
     waitingRoom: 'Salle d’attente',
-    waitingRoomHint: 'Les personnes sans invitation attendent qu’un hôte les admette.',
+    waitingRoomHint:
+      'Les personnes sans invitation attendent qu’un hôte les admette. Selon la réunion, les personnes invitées aussi.',
     lockedByPolicy: 'Verrouillé par votre organisation.',
     waitingRoomFixed: 'En tant qu’hôte par intérim, vous ne pouvez pas désactiver la salle d’attente.',
     sound: 'Émettre un son quand quelqu’un attend',

@@ -546,7 +546,8 @@ export const call: CallTexts = {
     lock: '会議をロック',
     lockHint: '新たに参加できなくなります。',
     waitingRoom: '待機室',
-    waitingRoomHint: '招待されていない人は、ホストが入室を許可するまで待機します。',
+    waitingRoomHint:
+      '招待されていない人は、ホストが入室を許可するまで待機します。設定によっては、招待された人も待機します。',
     lockedByPolicy: '組織によってロックされています。',
     waitingRoomFixed: '代理ホストは待機室をオフにできません。',
     sound: '待機中の人がいるときに音を鳴らす',

@@ -547,7 +547,7 @@ export const call: CallTexts = {
       draw: 'Desenhar em quadros brancos e telas compartilhadas',
       camera: 'Ativar a própria câmera',
       see_attendees: 'Ver os outros participantes',
-      join_unmuted: 'Silenciar as pessoas ao entrar',
+      join_unmuted: 'Os participantes entram silenciados',
     },
     notPossible: 'Indisponível',
     denied: {
@@ -573,7 +573,8 @@ export const call: CallTexts = {
     lock: 'Bloquear a reunião',
     lockHint: 'Ninguém mais pode entrar.',
     waitingRoom: 'Sala de espera',
-    waitingRoomHint: 'Quem não tem convite aguarda até que um anfitrião permita a entrada.',
+    waitingRoomHint:
+      'Quem não tem convite aguarda até que um anfitrião permita a entrada. Conforme a reunião, quem tem convite também.',
     lockedByPolicy: 'Bloqueado pela sua organização.',
     waitingRoomFixed: 'Como anfitrião interino, você não pode desativar a sala de espera.',
     sound: 'Tocar um som quando alguém estiver esperando',

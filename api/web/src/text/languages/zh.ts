@@ -534,7 +534,7 @@ export const call: CallTexts = {
     lock: '锁定会议',
     lockHint: '新成员将无法加入。',
     waitingRoom: '等候室',
-    waitingRoomHint: '未受邀的人需等待主持人准入。',
+    waitingRoomHint: '未受邀的人需等待主持人准入。视会议设置，受邀者也可能需要等待。',
     lockedByPolicy: '已被您的组织锁定。',
     waitingRoomFixed: '您是代理主持人，无法关闭等候室。',
     sound: '有人等候时播放提示音',
