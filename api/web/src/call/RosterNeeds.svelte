@@ -13,7 +13,7 @@
   const { chat, roster, view, webinar } = $derived(call);
   /** Hosts, co-hosts, shared screens and the user are always listed. */
   const mayDropOut = (id: string): boolean => id !== roster.selfId && !canModerate(roster.participants.get(id));
-  // The first part of a webinar's roster has the stage and the oldest hands, which is enough for its hosts.
+  // The first part of a webinar's roster has the stage and the hands, which is enough for its hosts.
   const needsAll = $derived(
     (canModerate(roster.self) && !webinar.isWebinar) ||
       (roster.self?.role === 'attendee' && otherDeviceOf(roster.self) !== undefined) ||
@@ -24,5 +24,8 @@
       ),
   );
 
-  $effect(() => roster.demand.need(needsAll ? Infinity : (view.page + PAGES_AHEAD) * MAX_TILES));
+  // A part has only as many hands as its size, so it must stay larger than the queue for a host's count to be right.
+  const forHands = $derived(canModerate(roster.self) ? roster.hands.length * 2 : 0);
+
+  $effect(() => roster.demand.need(needsAll ? Infinity : Math.max(forHands, (view.page + PAGES_AHEAD) * MAX_TILES)));
 </script>

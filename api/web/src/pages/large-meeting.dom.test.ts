@@ -5,7 +5,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { joins, requestsTo } from '../../../client/src/testing/fake-socket';
 import type { Call } from '../call/call.svelte';
 import { chatText } from '../features/chat/en';
-import { joinAs, push, STARTED_AT } from '../testing/call';
+import { joinAs, push, setSettings, STARTED_AT } from '../testing/call';
 import { click, fill, shows, textsOf, user } from '../testing/page';
 
 const limits = () => requestsTo(1).flatMap((one) => (one.type === 'limit_roster' ? [one.limit] : []));
@@ -45,6 +45,20 @@ it.each<[string, (call: Call) => unknown]>([
   expect(limits()).toEqual([]);
   await act(call);
   await waitFor(() => expect(limits()).toEqual([undefined]));
+});
+
+it("enlarges the part of a webinar's host until it has all raised hands", async () => {
+  const { roster } = await joinAs('attendee');
+  await setSettings({ denied: ['see_attendees'] });
+  await list('Me', { role: 'host' });
+  expect(limits()).toEqual([]);
+  const changes = Array.from({ length: 100 }, (_, at) => ({
+    change: 'set' as const,
+    member: { id: `guest_${at}`, name: `Guest ${at}`, role: 'attendee', tracks: [], hand_raised_at: STARTED_AT },
+  }));
+  await push({ type: 'roster', revision: 100, changes, total: 500 });
+  expect(roster.hands).toHaveLength(100);
+  await waitFor(() => expect(limits()).toEqual([200]));
 });
 
 it('offers recipients who were left out, and does not call them absent', async () => {

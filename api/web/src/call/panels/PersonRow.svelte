@@ -10,6 +10,8 @@
   import { handsText } from '../../features/reactions/en';
   import { webinarText } from '../../features/webinars/en-live';
   import type { WebinarState } from '../../features/webinars/webinar.svelte';
+  import { language } from '../../text';
+  import { formatterFor } from '../../text/format';
   import Icon from '../../ui/Icon.svelte';
   import IconButton from '../../ui/IconButton.svelte';
   import type { IconName } from '../../ui/icons';
@@ -43,7 +45,7 @@
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
     <span class="state raised" title={handsText.place(handPlace)} aria-label={handsText.place(handPlace)} role="img">
-      <Icon name="hand" size={18} />{handPlace}
+      <Icon name="hand" size={18} />{formatterFor(language).number(handPlace)}
     </span>
   {:else if member.hand_raised_at !== undefined}{@render state('hand', peopleText.handRaised)}{/if}
   {#if !webinar.isInAudience(member)}

@@ -4,7 +4,8 @@
   import { tick } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
-  import { text } from '../../text';
+  import { language, text } from '../../text';
+  import { formatterFor } from '../../text/format';
   import ActionMenu from '../../ui/ActionMenu.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { MenuAction } from '../../ui/menu-item';
@@ -21,6 +22,8 @@
 
   let { questions, question, isHost = false }: Props = $props();
 
+  /** Formatted as in the button's name, because voice control finds a button by its visible text. */
+  const votes = $derived(formatterFor(language).number(question.votes));
   const own = $derived(question.own === true);
   const name = $derived(
     question.name === undefined ? questionsText.somebody : own ? questionsText.self(question.name) : question.name,
@@ -74,7 +77,7 @@
 <article aria-labelledby="question-{question.id}" data-testid="question" data-status={question.status}>
   {#if questions === undefined}
     <span class="votes centred" role="img" aria-label={questionsText.votes(question.votes)}>
-      <Icon name="up" size={18} />{question.votes}
+      <Icon name="up" size={18} />{votes}
     </span>
   {:else}
     <button
@@ -86,7 +89,7 @@
       data-testid="upvote"
       onclick={() => void run(questions.client.vote(question.id, question.voted !== true))}
     >
-      <Icon name="up" size={18} />{question.votes}
+      <Icon name="up" size={18} />{votes}
     </button>
   {/if}
   <div class="content flex-fill tight-stack">
@@ -158,7 +161,7 @@
     align-self: start;
     min-width: 44px;
     min-height: 52px;
-    padding: 0.2rem;
+    padding: 0.2rem 0.4rem;
     border: 1px solid var(--line);
     border-radius: var(--radius-s);
     background: none;

@@ -1,3 +1,4 @@
+import { screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
 import { joinAs, MEETING, push, STARTED_AT } from '../../testing/call';
@@ -23,6 +24,14 @@ it('lets an attendee ask anonymously and upvote', async () => {
   await server.received(`PUT ${MEETING}/questions/question_1/vote`);
   await push({ type: 'questions', votes: { question_1: 1 } });
   expect([textsOf('upvote'), textsOf('write-answer')]).toEqual([['1'], []]);
+});
+
+it('shows thousands of votes as the name of their button has them', async () => {
+  await joinAs('attendee');
+  await push({ type: 'questions', questions: [{ ...QUESTION, votes: 5000 }] });
+  await click('open-activities', 'tab-questions');
+  await shows('upvote', '5,000');
+  expect(screen.getByTestId('upvote').getAttribute('aria-label')).toContain('5,000');
 });
 
 it("keeps a host's answer while the polls are open, and sends it", async () => {

@@ -83,3 +83,10 @@
     </div>
   {/if}
 </div>
+
+<style>
+  /* The reminder is short and stays, so it shares a line with its button and leaves the room to the slide. */
+  .banner p:first-child {
+    min-width: 6rem;
+  }
+</style>

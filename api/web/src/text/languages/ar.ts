@@ -763,7 +763,8 @@ export const call: CallTexts = {
     somebody: 'مجهول',
     self: (name) => `${isolate(name)} (أنت)`,
     votes: (count) => counted(count, VOTE),
-    vote: (count) => `${counted(count, VOTE)}. التصويت لهذا السؤال`,
+    // The button's name must contain the digits that it shows, which the forms for one and two lack.
+    vote: (count) => `الأصوات: ${number(count)}. التصويت لهذا السؤال`,
     answer: 'إجابة',
     writeAnswer: 'اكتب إجابة',
     markAnswered: 'تحديد كمُجاب عنه شفهيًا',
