@@ -200,3 +200,19 @@ it('gives a whiteboard all the room that a screen could not fill', () => {
   expect(rect).toMatchObject({ left: 0, top: 0, height: 200 });
   expect(rect?.width).toBeGreaterThan(500);
 });
+
+describe('a lecture', () => {
+  const lecture = { isLecture: true, speaker: 'p7' };
+
+  it('shows the active speaker large, and still counts the others', () => {
+    const arrangement = arrange(meeting(500, [], lecture), WIDE);
+    expect(large(arrangement)).toEqual(['p7/camera']);
+    expect(keys(arrangement)).toContain('me/camera');
+    expect(arrangement.tiles.filter(({ more }) => more !== undefined)).toHaveLength(1);
+  });
+
+  it('gives way to a shared screen, and to the grid if the user chooses it', () => {
+    expect(large(arrange(meeting(500, ['p1'], lecture), WIDE))).toEqual(['p1/screen']);
+    expect(large(arrange(meeting(500, [], { ...lecture, layout: 'grid' }), WIDE))).toEqual([]);
+  });
+});

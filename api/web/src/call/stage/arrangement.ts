@@ -18,7 +18,7 @@ import { foremost, NO_SEATS, rankOfTile, RANKS, seat, type Seats } from './seats
 import { MAX_TILES, moreTile, pageOf, type Tile } from './tiles';
 
 /**
- * - `auto`: a grid, or shared screens with the other tiles beside them.
+ * - `auto`: a grid, or shared screens with the other tiles beside them. In a lecture, the active speaker replaces the grid.
  * - `grid`: all tiles have the same size.
  * - `speaker`: the active speaker is large.
  * - `side`: only a shared screen and the active speaker, side by side.
@@ -68,6 +68,8 @@ export interface Wanted {
   /** The number of participants who have no tile yet, because the roster leaves them out. */
   unlisted?: number;
   layout: LayoutName;
+  /** Whether the user listens to a lecture. */
+  isLecture?: boolean;
   /** The keys of the tiles that are pinned or in the spotlight, in their order. */
   large: readonly string[];
   /** The active or most recent speaker; never the local participant. */
@@ -183,13 +185,14 @@ interface Group {
 }
 
 /** Splits the tiles into non-empty groups of equal tile size, largest size first. */
-function groupsOf({ tiles, layout, large, speaker }: Wanted): Group[] {
+function groupsOf({ tiles, layout, isLecture, large, speaker }: Wanted): Group[] {
   const chosen = large.flatMap((key) => tiles.find((tile) => tile.key === key) ?? []).slice(0, MAX_TILES);
   const pinnedScreens = chosen.filter(({ source }) => source === 'screen');
   const allScreens = layout === 'grid' ? [] : tiles.filter(({ source }) => source === 'screen');
   const screens = pinnedScreens.length > 0 ? pinnedScreens : allScreens.slice(0, MAX_TILES);
   let people = chosen.filter(({ source }) => source === 'camera');
-  if (people.length === 0 && (layout === 'speaker' || layout === 'side')) people = speakerOf(tiles, speaker);
+  const followsSpeaker = layout === 'auto' ? isLecture === true && screens.length === 0 : layout !== 'grid';
+  if (people.length === 0 && followsSpeaker) people = speakerOf(tiles, speaker);
   const placed = new Set([...screens, ...people]);
   const others = tiles.filter((tile) => !placed.has(tile));
   const isAlone = layout === 'side' && screens.length > 0 && people.length > 0;

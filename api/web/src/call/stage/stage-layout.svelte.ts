@@ -30,17 +30,21 @@ export class StageLayout {
   /** Not reactive: it only carries the places from one arrangement to the next. */
   #seats = NO_SEATS;
   readonly arrangement = $derived.by(() => {
-    const { view, roster, webinar, isJoined } = this.call;
+    const { view, roster, webinar, permissions, isJoined } = this.call;
     const [tiles, area] = isJoined ? [this.call.tiles, this.area] : [[PLACEHOLDER], PLACEHOLDER_AREA];
     const { layout, speaker, recent, page, shares, maximized } = view;
     const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
     const unlisted = webinar.hasStage ? 0 : roster.count - roster.participants.size;
+    const isListener = roster.self?.role === 'attendee' && roster.self.breakout_room === undefined;
+    // A webinar's stage has only speakers, who get equal tiles.
+    const isLecture = isListener && !webinar.isWebinar && permissions.settings.denied.includes('join_unmuted');
     const arrangement = arrange(
       {
         tiles,
         unlisted,
         large,
         layout,
+        isLecture,
         speaker,
         recent,
         seats: this.#seats,
