@@ -65,7 +65,8 @@ async fn the_roster_after_missed_events_has_no_other_attendee() {
     let directory = &webinar.server.world.directory;
     let (state, meeting) = (directory.read_local(), webinar.id.parse().unwrap());
     let event = Event { revision: state.revision(), ordinal: 0, kind: EventKind::AudienceChanged { meeting, size: 1 } };
-    directory.changes().publish(&state, Some(&vec![Arc::new(event); 100_000]));
+    let event = Arc::new(event);
+    directory.changes().publish(&state, Some(&vec![event; 100_000]));
     // The first change may be part of the reset; the second follows it.
     webinar.settle(&clients).await;
     webinar.settle(&clients).await;

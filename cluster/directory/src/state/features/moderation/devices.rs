@@ -1,7 +1,8 @@
 //! The roles of a user's encoders, players and second device.
 //!
 //! An encoder joins as an attendee, so a lecture would silence its host's own. It is therefore made a presenter, but only
-//! in meetings that use a permission of cluster version 5: all others keep their released behaviour.
+//! in meetings that use a permission of cluster version 5: all others keep their released behaviour, except that
+//! a demotion reaches the owner's devices in any meeting.
 
 use crate::model::{Meeting, Participant, Permission, Role};
 use crate::state::State;
@@ -48,11 +49,8 @@ impl State {
         // The own record of a second device can be that of an email link, and so have another user id.
         let linked = self.linked_device(own).filter(|one| one.device.owner != own.user);
         let devices = owned.chain(linked).filter(|one| one.user.is_none() && one.role != role).filter(follows);
-        for mut device in devices.cloned().collect::<Vec<_>>() {
-            // An encoder publishes only once, so it can't undo what the permissions have muted. A host's mute stays.
-            if role == Role::Presenter && !device.device.is_second() && device.muted.is_empty() {
-                device.session.iter_mut().flat_map(|open| &mut open.tracks).for_each(|track| track.muted = false);
-            }
+        for device in devices.cloned().collect::<Vec<_>>() {
+            // Muted tracks stay muted: a promotion must not put someone on air.
             self.put_and_notify(Participant { role, stage: None, reverts_to: None, ..device });
         }
     }

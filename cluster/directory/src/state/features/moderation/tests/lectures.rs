@@ -139,19 +139,15 @@ fn an_encoder_loses_its_role_with_its_owner_between_two_lectures() {
 }
 
 #[test]
-fn a_new_co_hosts_running_encoder_is_unmuted_unless_a_host_has_muted_it() {
-    for (is_muted_by_host, expected) in [(false, CAMERA_ON), (true, CAMERA_OFF)] {
-        let mut log = Log::denying(&[]);
-        second_device::connect_device(&mut log, 4, "bob", "WHIP");
-        publish(&mut log, 4, &CAMERA_ON);
-        if is_muted_by_host {
-            set_camera_of(&mut log, 4, true);
-        }
-        permit(&mut log, Permission::Camera, false);
-        assert_eq!(tracks(&log, 4), CAMERA_OFF);
-        log.assign_role(2, Role::CoHost);
-        assert_eq!((log.member(4).role, tracks(&log, 4)), (Role::Presenter, expected.to_vec()));
-    }
+fn a_new_co_hosts_running_encoder_may_send_but_is_not_unmuted() {
+    let mut log = Log::denying(&[]);
+    second_device::connect_device(&mut log, 4, "bob", "WHIP");
+    publish(&mut log, 4, &CAMERA_ON);
+    permit(&mut log, Permission::Camera, false);
+    log.assign_role(2, Role::CoHost);
+    assert_eq!((log.member(4).role, tracks(&log, 4)), (Role::Presenter, CAMERA_OFF.to_vec()));
+    publish(&mut log, 4, &CAMERA_ON);
+    assert_eq!(tracks(&log, 4), CAMERA_ON);
 }
 
 #[test]
