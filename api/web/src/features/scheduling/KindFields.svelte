@@ -12,7 +12,9 @@
   let { form = $bindable(), policy }: { form: Form; policy: OwnPolicy | undefined } = $props();
 
   const words = schedulingText.kinds;
-  const usual = form.waitingRoom;
+  // A saved webinar has no waiting room because of its kind. As a meeting, it must not let everyone with the link speak.
+  const isOpenWebinar = kindOf(form.denied) === 'webinar' && form.waitingRoom === 'off' && form.allowsGuests;
+  const usual = isOpenWebinar ? 'uninvited' : form.waitingRoom;
   const chosen = $derived(kindOf(form.denied));
   const options = $derived(
     KINDS.map((value) => {

@@ -5,8 +5,10 @@ import { expect, it } from 'vitest';
 import { click, fill, textsOf, valueOf } from '../../testing/page';
 import { OPEN, ownPolicy } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
-import { deniedIn } from '../moderation/presets';
+import { DENIED, deniedIn } from '../moderation/presets';
 import { withDenied } from '../policies/draft';
+import { type Form, newForm } from './form';
+import KindFields from './KindFields.svelte';
 import MeetingForm from './MeetingForm.svelte';
 
 const input = (testid: string) => screen.getByTestId<HTMLInputElement>(testid);
@@ -51,6 +53,18 @@ it('keeps a typed limit, and restores the waiting room after a look at the webin
   await fill({ 'schedule-limit': '30' });
   await click('kind-webinar', 'kind-meeting');
   expect(await save()).toEqual({ denied: [], limit: 30, hasWaitingRoom: true });
+});
+
+it('turns the waiting room on when a saved webinar becomes a meeting', async () => {
+  const form: Form = {
+    ...newForm(new Date(), 'UTC'),
+    denied: [...DENIED.webinar],
+    waitingRoom: 'off',
+    allowsGuests: true,
+  };
+  render(KindFields, { form, policy: undefined });
+  await click('kind-meeting');
+  expect(form.waitingRoom).toBe('uninvited');
 });
 
 it('fits the limit to the encryption, and offers no webinar with it', async () => {
