@@ -1,7 +1,14 @@
 <script lang="ts">
   // A deck on the stage. All controls are in the header, so that nothing covers the page. While the deck is not shown
   // to everyone, the user turns its pages only for themselves.
-  import { canModerate, SLIDE_LIMITS, Slides, type SlideInfo, type WhiteboardInfo } from '@plenary/client';
+  import {
+    canModerate,
+    firstDeviceOf,
+    SLIDE_LIMITS,
+    Slides,
+    type SlideInfo,
+    type WhiteboardInfo,
+  } from '@plenary/client';
   import { onMount, untrack } from 'svelte';
 
   import { callErrorMessage, ignoreFailedRequest } from '../../rest/errors';
@@ -66,7 +73,10 @@
   const ready = $derived(whiteboard.slides?.ready ?? 0);
   const isShown = $derived(whiteboards.shown?.id === id);
   const isPresenter = $derived(mayPresent(whiteboard, permissions, roster.selfId));
-  const isPresenting = $derived(isShown && whiteboard.slides?.presenter === roster.selfId);
+  // A second device presents in the name of the first.
+  const isPresenting = $derived(
+    isShown && [roster.selfId, firstDeviceOf(roster.self)].includes(whiteboard.slides?.presenter ?? ''),
+  );
   const closesForAll = $derived(isShown && (isPresenter || canModerate(roster.self)));
   const mayDraw = $derived(isShown && permissions.denial('draw') === undefined);
   const isDrawing = $derived(mayDraw && whiteboards.drawingOnSlides === id);
