@@ -89,7 +89,10 @@ export class Call {
     const [{ staged }, { selfId }] = [this.webinar, this.roster];
     // The local screen disappears immediately when the user stops sharing, before the server has confirmed that.
     const isSharing = this.devices.screen.video !== undefined;
-    return [...(open === undefined ? [] : [whiteboardTile(open)]), ...tilesOf(staged, selfId, isSharing)];
+    return [
+      ...(open === undefined ? [] : [whiteboardTile(open)]),
+      ...tilesOf(staged, selfId, isSharing, this.roster.hands),
+    ];
   });
   readonly notices = new Notices();
   readonly view = new View();

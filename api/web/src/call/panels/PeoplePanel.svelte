@@ -38,7 +38,7 @@
   let search = $state('');
   let hasScrolled = $state(false);
   const requests = new Requests();
-  const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search));
+  const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search, roster.hands));
   const onStage = $derived(webinar.hasStage ? people.all.filter((one) => !webinar.isInAudience(one)) : []);
   const others = $derived(webinar.hasStage ? people.all.filter((one) => webinar.isInAudience(one)) : people.all);
   const seesOnlyStage = $derived(webinar.hasStage && webinar.isAttendee);

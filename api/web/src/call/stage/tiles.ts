@@ -54,11 +54,16 @@ export const moreTile = (more: number): Tile => ({ ...LOCAL, key: 'more', source
 /**
  * Shared screens first, then remote participants, then the local one. `ownScreen` includes the local shared screen.
  */
-export function tilesOf(participants: Participants, self: string | undefined, ownScreen = false): Tile[] {
+export function tilesOf(
+  participants: Participants,
+  self: string | undefined,
+  ownScreen = false,
+  hands = raisedHands(participants),
+): Tile[] {
   const screens: Tile[] = [];
   const others: Tile[] = [];
   const own: Tile[] = [];
-  const nextHands = raisedHands(participants).slice(0, NEXT_HANDS);
+  const nextHands = hands.slice(0, NEXT_HANDS);
   for (const member of participants.values()) {
     const camera = cameraTile(member, member.id === self, rankOf(member, nextHands));
     if (camera.self) own.push(camera);

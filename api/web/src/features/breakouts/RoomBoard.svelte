@@ -21,9 +21,11 @@
   const SETTINGS = ['participants_choose', 'participants_may_return', 'assign_latecomers'] as const;
   /** The number of people rendered at first in all rooms together, to keep the board fast. */
   const MAX_SHOWN = 120;
-  const MIN_PER_ROOM = 2;
+  const [MIN_PER_ROOM, MAX_PER_ROOM] = [2, 20];
   /** How many more people a room shows with each click. */
   const STEP = 50;
+  /** How many rooms are added in one task. All at once would block a slow computer. */
+  const ROOMS_AT_ONCE = 10;
 
   const requests = new Requests();
   const { run } = requests;
@@ -33,7 +35,8 @@
   const perRoom = $derived.by(() => {
     const sizes = [...breakouts.groups.values()].map(({ length }) => length).filter((size) => size > 0);
     const total = sizes.reduce((sum, size) => sum + size, 0);
-    return total <= MAX_SHOWN ? total : Math.max(MIN_PER_ROOM, Math.floor(MAX_SHOWN / sizes.length));
+    const share = Math.min(MAX_PER_ROOM, Math.floor(MAX_SHOWN / sizes.length));
+    return total <= MAX_SHOWN ? total : Math.max(MIN_PER_ROOM, share);
   });
   /** The number of people that the user has asked to see, by room. */
   const expanded = new SvelteMap<string | undefined, number>();
@@ -42,6 +45,13 @@
   let announcement = $state('');
   /** The person who was moved last. The focus follows them into their new room. */
   let followed: string | undefined;
+
+  let rendered = $state(ROOMS_AT_ONCE);
+  $effect(() => {
+    if (rendered >= places.length) return;
+    const frame = requestAnimationFrame(() => (rendered += ROOMS_AT_ONCE));
+    return () => cancelAnimationFrame(frame);
+  });
 
   async function move(member: Member, room: string | undefined): Promise<void> {
     over = undefined;
@@ -83,7 +93,7 @@
 
 {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 <div class="board one-column" data-testid="room-board">
-  {#each places as { id, name } (id ?? '')}
+  {#each places.slice(0, rendered) as { id, name } (id ?? '')}
     {@const people = breakouts.groups.get(id) ?? []}
     {@const shown = Math.max(perRoom, expanded.get(id) ?? 0)}
     <section class:over={over === (id ?? '')} aria-label={name} data-room={id ?? ''}>

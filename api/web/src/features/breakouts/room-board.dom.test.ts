@@ -19,3 +19,12 @@ it('renders a part of a large meeting, and more of a room on request', async () 
   await user.click(screen.getAllByTestId('more-in-room')[0] ?? document.body);
   expect(textsOf('room-board', 'li')).toHaveLength(122);
 });
+
+it('renders all of many rooms', async () => {
+  const call = await joinAs('host');
+  const rooms = Array.from({ length: 35 }, (_, at) => ({ id: `room${at}`, name: `Room ${at}` }));
+  await push({ type: 'breakout_rooms', rooms });
+  call.openPanel = 'breakouts';
+  await shows('room-board', 'Room 34');
+  expect(textsOf('room-board', 'h3')).toHaveLength(36);
+});
