@@ -2,9 +2,12 @@
 //
 // The steps wait with selectors where they can: `plenary.debug()` would be a long task itself.
 import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { setPriority } from 'node:os';
 import { test } from 'node:test';
 
 import { launch } from '../lib/browser.mjs';
+import { sum } from '../lib/numbers.mjs';
 import { byId, click, says } from '../lib/steps.mjs';
 import {
   addSlides, ballots, countsPeople, idOfCard, isGone, joinAsHost, present, schedule, seesAllKnock, showPanel, showsNumbers, showsSlide, SIZE,
@@ -17,8 +20,13 @@ const THROTTLE = 4;
 const PAGES = 21;
 /** The length of a busy loop that the trace must show. */
 const PLANTED_MS = 300;
+/** The trace events that make up the parts of a task. The rest is mostly script. */
+const PARTS = { style: ['UpdateLayoutTree'], layout: ['Layout'], paint: ['PrePaint', 'Paint', 'Layerize', 'Commit'], GC: ['MinorGC', 'MajorGC'] };
+const TOP_PRIORITY = -20;
 
-/** Runs a step, and returns the longest task of the page's main thread: its duration and its CPU time, in ms. */
+const toMs = (microseconds) => Math.round(microseconds / 1000);
+
+/** Runs a step, and returns the longest task of the page's main thread: its process, and its duration, CPU time and parts in ms. */
 async function longestTask({ browser, host }, step) {
   await browser.startTracing(host, { categories: ['disabled-by-default-devtools.timeline'] });
   await step();
@@ -27,9 +35,24 @@ async function longestTask({ browser, host }, step) {
   const threadOf = ({ pid, tid }) => `${pid}/${tid}`;
   const main = new Set(traceEvents.filter(({ name, args }) => name === 'thread_name' && args.name === 'CrRendererMain').map(threadOf));
   const tasks = traceEvents.filter((event) => event.name === 'RunTask' && event.dur !== undefined && main.has(threadOf(event)));
-  const { dur, tdur = 0 } = tasks.reduce((longest, task) => (task.dur > longest.dur ? task : longest));
-  return { ms: Math.round(dur / 1000), cpuMs: Math.round(tdur / 1000) };
+  const { pid, tid, ts, dur, tdur = 0 } = tasks.reduce((longest, task) => (task.dur > longest.dur ? task : longest));
+  const within = traceEvents.filter((event) => event.pid === pid && event.tid === tid && event.ts >= ts && event.ts < ts + dur);
+  const parts = Object.entries(PARTS).map(([part, names]) => `${part} ${toMs(sum(within, (event) => (names.includes(event.name) && event.dur) || 0))}`);
+  return { pid, ms: toMs(dur), cpuMs: toMs(tdur), parts };
 }
+
+/** Favours a page's threads, including the one that throttles it: a host's computer does not also run the nodes and the crowd. */
+function favour(pid) {
+  for (const thread of readdirSync(`/proc/${pid}/task`)) setPriority(Number(thread), TOP_PRIORITY);
+}
+
+/** The shortest time that the page needs for a fixed amount of work, in ms. */
+const speedOf = (page) =>
+  page.evaluate(() => Math.min(...Array.from({ length: 5 }, () => {
+    const start = performance.now();
+    for (let round = 0; round < 100_000; round++) JSON.parse('{"round":[1,2,3]}');
+    return performance.now() - start;
+  })));
 
 const busyLoop = (page) =>
   page.evaluate((ms) => new Promise((resolve) => {
@@ -125,12 +148,15 @@ test(`the longest tasks of the host's page with ${SIZE} people`, { timeout: 1_80
   await addSlides(site, PAGES);
   await joinAsHost(site);
   const session = await host.context().newCDPSession(host);
-  await session.send('Emulation.setCPUThrottlingRate', { rate: THROTTLE });
-
-  const describe = (name, { ms, cpuMs }) => t.diagnostic(`${name.padEnd(30)} ${String(ms).padStart(5)} ms, of which CPU time ${String(cpuMs).padStart(5)} ms`);
   const planted = await longestTask(site, () => busyLoop(host));
-  describe(`a busy loop of ${PLANTED_MS} ms`, planted);
   assert.ok(planted.ms >= PLANTED_MS, 'the trace shows a planted task');
+  favour(planted.pid);
+  const unthrottledMs = await speedOf(host);
+  await session.send('Emulation.setCPUThrottlingRate', { rate: THROTTLE });
+  t.diagnostic(`the throttle makes the page ${((await speedOf(host)) / unthrottledMs).toFixed(1)} times as slow`);
+
+  const describe = (name, { ms, cpuMs, parts }) =>
+    t.diagnostic(`${name.padEnd(30)} ${String(ms).padStart(5)} ms, CPU time ${String(cpuMs).padStart(5)} ms; ${parts.join(', ')}`);
   const tooLong = [];
   for (const [name, step] of Object.entries(stepsOf(site))) {
     const task = await longestTask(site, step);
