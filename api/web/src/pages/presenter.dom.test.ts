@@ -72,6 +72,19 @@ it('shows hands and chat in picture-in-picture and in the title, but no private 
   expect(document.title).toMatch(/^✋ \(2\) Weekly/u);
 });
 
+it("passes only a clicker's keys from picture-in-picture to the page", async () => {
+  const call = await joinAs('host');
+  const floating = Object.assign(new EventTarget(), { document, close: () => undefined });
+  call.floating.window = floating as Window;
+  await screen.findByTestId('floating');
+  const keys: string[] = [];
+  const note = ({ key }: KeyboardEvent): void => void keys.push(key);
+  addEventListener('keydown', note);
+  onTestFinished(() => removeEventListener('keydown', note));
+  for (const key of ['PageDown', 'm', 'PageUp']) floating.dispatchEvent(new KeyboardEvent('keydown', { key }));
+  expect(keys).toEqual(['PageDown', 'PageUp']);
+});
+
 it('counts those who do not fit, and announces only a page that the user turns', async () => {
   const call = await joinAs('attendee');
   const members = Array.from({ length: 40 }, (_, at) => ({

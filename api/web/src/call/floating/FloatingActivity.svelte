@@ -26,7 +26,7 @@
 </script>
 
 {#snippet line(icon: IconName, panel: string, title: string, words: string)}
-  <button type="button" class="flex-row borderless hover-fill inset-focus" onclick={() => open(panel)}>
+  <button type="button" class="flex-row borderless hover-fill inset-focus" title={words} onclick={() => open(panel)}>
     <Icon name={icon} size={16} />
     <span class="truncate"><strong><bdi>{title}</bdi></strong> <bdi>{words}</bdi></span>
   </button>

@@ -3,6 +3,7 @@
   import { canModerate } from '@plenary/client';
 
   import GuestMark from '../../features/participants/GuestMark.svelte';
+  import { isClickerKey } from '../../features/slides/keys';
   import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -23,6 +24,16 @@
   const isReceived = $derived(
     tile?.self === true || (tile && call.slotOf(tile.participant, tile.source)) !== undefined,
   );
+
+  // A clicker's keys go to the window that has the focus.
+  $effect(() => {
+    const floating = call.floating.window;
+    const forward = (event: KeyboardEvent): void => {
+      if (isClickerKey(event)) dispatchEvent(new KeyboardEvent('keydown', { key: event.key, cancelable: true }));
+    };
+    floating?.addEventListener('keydown', forward);
+    return () => floating?.removeEventListener('keydown', forward);
+  });
 </script>
 
 <!-- Not `RoundButton`, whose tooltip belongs to the main window. -->

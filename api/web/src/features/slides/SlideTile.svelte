@@ -26,6 +26,7 @@
   import TileFrame from '../whiteboards/TileFrame.svelte';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import { deckActions } from './deck-actions';
+  import { imports } from './import.svelte';
   import { isClickerKey, targetOf } from './keys';
   import { SlideImages } from './slide-images';
   import SlideDrawing from './SlideDrawing.svelte';
@@ -94,6 +95,10 @@
       : readable.map((one) => one.page),
   );
 
+  const awaitsNext = $derived(
+    page === ready && ready < pages && [...imports.values()].some((one) => one.deck === id && one.isRunning),
+  );
+
   /** The page whose image is visible. */
   let visible = $state.raw<{ page: number; ratio: number } | undefined>();
   let [width, height] = $state([0, 0]);
@@ -157,6 +162,7 @@
   <header class="flex-row">
     <h2 class="truncate" class:visually-hidden={rect.width < NARROW_PX && available.length > 0}>{whiteboard.name}</h2>
     {#if !isShown}<span class="truncate panel-hint">{whiteboardsText.onlyYou}</span>{/if}
+    {#if awaitsNext}<span class="truncate panel-hint" role="status">{words.progress(ready + 1, pages)}</span>{/if}
     <EncryptionNote about="whiteboards" isShort />
     {#if page !== undefined}<SlidePager {page} {pages} {available} onturn={turn} />{/if}
     {#if !isShown && isPresenter && page !== undefined}

@@ -11,6 +11,10 @@ it('keeps the lines of a page, without control characters', () => {
   expect(textOf(runs)).toBe('Heat engines\nCarnot');
 });
 
+it('replaces presentation forms with their letters, but keeps exponents', () => {
+  expect(textOf([{ str: '\uFEF3\uFEE8\uFEDC\uFEB4\uFEAE \uFB01t m²', hasEOL: false }])).toBe('ينكسر fit m²');
+});
+
 it('cuts a long text between characters', () => {
   expect(textOf([{ str: `a${'😀'.repeat(2000)}`, hasEOL: false }])).toBe(`a${'😀'.repeat(999)}`);
 });

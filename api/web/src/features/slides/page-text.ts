@@ -12,6 +12,9 @@ interface Run {
 /** A letter of a script that runs from right to left. Their digits don't. */
 const RIGHT_TO_LEFT = /(?=\p{L})[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Syriac}\p{sc=Thaana}]/gu;
 
+/** Ligatures and the positional shapes of Arabic letters, which screen readers don't take for letters. */
+const PRESENTATION_FORMS = /[\uFB00-\uFDFF\uFE70-\uFEFC]+/gu;
+
 /** Joins the runs of text that pdf.js finds, and cuts the result to the server's limit. */
 export function textOf(runs: readonly Run[]): string {
   const lines: Run[][] = [[]];
@@ -23,7 +26,8 @@ export function textOf(runs: readonly Run[]): string {
     .map((line) =>
       inReadingOrder(line)
         .join('')
-        .replace(/\p{Cc}/gu, ' '),
+        .replace(/\p{Cc}/gu, ' ')
+        .replace(PRESENTATION_FORMS, (forms) => forms.normalize('NFKC')),
     )
     .join('\n')
     .trim();
