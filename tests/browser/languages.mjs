@@ -20,9 +20,10 @@ after(async () => {
   await node?.stop();
 });
 
-test('a guest chooses a language, of which a meeting loads only its part', async () => {
+test('a guest chooses a language, of which a meeting loads only its parts', async () => {
   const page = await newPage(browser, { locale: 'en-US' });
-  const loaded = [];
+  const [loaded, files] = [[], new Set()];
+  page.on('request', (request) => TRANSLATION.test(request.url()) && files.add(request.url()));
   page.on('request', (request) => loaded.push(...(TRANSLATION.exec(request.url())?.slice(1) ?? [])));
   await page.goto(origin);
   await page.getByTestId('language-choice').selectOption({ label: 'العربية (machine-translated)' });
@@ -33,13 +34,15 @@ test('a guest chooses a language, of which a meeting loads only its part', async
 
   await page.getByTestId('create').click();
   await page.locator('html[lang=ar] [data-testid=join]').waitFor();
-  // The preview goes on to prefetch the call.
+  // The preview goes on to prefetch the call, and the texts that its first load leaves out.
   await page.waitForLoadState('networkidle');
-  assert.deepEqual(loaded.splice(0), ['ar']);
+  assert.deepEqual(loaded.splice(0), ['ar', 'ar']);
+  assert.equal(files.size, 2);
 
   await page.goto(`${origin}/login`);
   await page.locator('html[lang=ar] h1').waitFor();
   assert.deepEqual(loaded, ['ar', 'ar']);
+  assert.equal(files.size, 3, "the portal's part is new");
   assert.deepEqual(page.faults, []);
   await page.context().close();
 });
