@@ -353,9 +353,16 @@
     align-items: end;
     justify-content: center;
     width: auto;
-    max-height: 40dvh;
+    max-height: 50dvh;
     padding: 0;
     pointer-events: auto;
+  }
+
+  /* One line would cut off how to withdraw a consent. */
+  @media (max-width: 560px) {
+    .docked .notices {
+      --lines: 2;
+    }
   }
 
   /* The row always has room for one notice, so that the slide doesn't move whenever one comes or goes. */

@@ -29,7 +29,10 @@
     const [words, details] =
       others.length > MAX_NAMES
         ? [count, '']
-        : [handsText.raised(others.map((member) => roster.nameOf(member))), count];
+        : [
+            handsText.raised(others.map((member) => roster.nameOf(member))),
+            hands.length > others.length ? `(${count})` : '',
+          ];
     if (canModerate(roster.self) && !showsPeople)
       untrack(() => notices.show({ key: 'hands', title: words, text: details, panel: 'people' }));
     else announcement = words;
