@@ -211,7 +211,7 @@ async function layoutContinues({ ada, cleo }) {
   await receivesOnlyVisible(cleo);
   await pressShortcut(ada, 's');
   await ada.getByTestId('sharing').waitFor();
-  await showsOnly(cleo, 'Cleo', ["Ada's screen", 'green']);
+  await showsOnly(cleo, 'Cleo', ["Ada's screen", 'green', 'You']);
   await receivesOnlyVisible(cleo);
   await ada.getByTestId('stop-sharing').click();
   await showsLarge(cleo, 'Cleo', ['green']);

@@ -272,7 +272,7 @@ async function layouts({ ada, bob, cleo, dan, eve }) {
   await pressShortcut(cleo, 's');
   await cleo.getByTestId('sharing').waitFor();
   await chooseLayout(ada, 'side');
-  await showsOnly(ada, 'Ada', ["Cleo's screen", 'Cleo']);
+  await showsOnly(ada, 'Ada', ["Cleo's screen", 'Cleo', 'You']);
   await picture('screen-and-speaker', { desktop: ada });
   await chooseLayout(ada, 'grid');
   await showsLarge(ada, 'Ada', []);
