@@ -133,7 +133,7 @@ async function phoneControls({ ada, cleo }) {
     await cleo.touchscreen.tap(x + width - 26, y + 26);
   };
   await touchCorner();
-  await tile.locator('.touched').waitFor();
+  await tile.and(cleo.locator('.touched')).waitFor();
   assert.equal(await cleo.getByTestId('participant-menu').count(), 0, 'the first touch opens no menu');
   await touchCorner();
   await cleo.getByTestId('participant-menu').waitFor();
