@@ -38,7 +38,8 @@ class Site:
     def __init__(self, node: Node) -> None:
         self.node, self.control = node, f"127.0.0.1:{free_port()}"
         listen = {f"{name}.listen": f"127.0.0.1:{free_port()}" for name in ("http", "media_link", "media")}
-        node.settings = listen | {"control.listen": self.control, "media.workers": 1}
+        # Waiting for a change polls the list of users, which can exceed the default limit of requests.
+        node.settings = listen | {"control.listen": self.control, "media.workers": 1, "limits.requests": 0}
         node.home.mkdir()
         self.api = f"http://{listen['http.listen']}/api"
 
