@@ -1,7 +1,7 @@
 //! `plenary-bench`: compares Plenary with similar servers. Run it with `scripts/bench`.
 //!
 //! ```text
-//! media ─► plenary, plain, pion, janus ◄─ participants; floor ─► journal ─► report
+//! media ─► plenary, plain, janus ◄─ participants; floor ─► journal ─► report
 //! directory ─► plenary: three processes of this binary as `node` ───┐
 //!           └► etcd: three processes of etcd                        ├─► load (closed, open) ─► journal ─► summary
 //!                                  clients of an interface ─────────┘

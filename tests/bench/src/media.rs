@@ -2,7 +2,7 @@
 //! loopback and over a veth pair.
 //!
 //! ```text
-//! CPU 0: the server under test, restarted for each measurement, in the order A B C D D C B A
+//! CPU 0: the server under test, restarted for each measurement, in the order A B C C B A
 //! CPU 1: this process: the participants (`plenary_participant`), which check every packet, and the adapters of other servers
 //! ```
 //!
@@ -22,7 +22,6 @@ mod janus;
 mod join;
 mod memory;
 mod network;
-mod pion;
 mod placement;
 mod plain;
 mod plot;
@@ -84,7 +83,7 @@ pub(crate) struct Media {
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = Workload::ALL)]
     workloads: Vec<Workload>,
     /// Servers, separated by commas. Plenary is compared with the others. Janus is not measured on lo.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Pion, Kind::Janus])]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Janus])]
     servers: Vec<Kind>,
     /// Network paths between participants and servers.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Path::Lo, Path::Veth])]
@@ -307,7 +306,7 @@ mod tests {
     fn a_round_runs_in_both_directions() {
         let steps = steps(&["--workloads", "w1", "--paths", "veth", "--sizes", "25", "--rounds", "1"]);
         let names: Vec<&str> = steps.iter().map(|step| step.who.name()).collect();
-        assert_eq!(names, ["plenary", "plain", "pion", "janus", "floor", "floor", "janus", "pion", "plain", "plenary"]);
+        assert_eq!(names, ["plenary", "plain", "janus", "floor", "floor", "janus", "plain", "plenary"]);
     }
 
     #[test]
@@ -316,7 +315,7 @@ mod tests {
         let legs: Vec<u32> = steps.iter().map(|step| step.leg).collect();
         assert!(legs.is_sorted() && legs.last() == Some(&3), "{legs:?}");
         let second: Vec<(Workload, u16)> = steps.iter().filter(|s| s.leg == 1).map(|s| (s.workload, s.size)).collect();
-        assert_eq!((second.len(), second[0], second[14]), (15, (Workload::W1, 100), (Workload::W3, 100)));
+        assert_eq!((second.len(), second[0], second[11]), (12, (Workload::W1, 100), (Workload::W3, 100)));
     }
 
     #[test]

@@ -19,12 +19,11 @@ use axum::{Json, Router};
 use plenary_protocol::{
     ErrorCode, Joined, MeetingInfo, PoolSize, ProtocolError, Reply, ReplyFrame, Request, RequestFrame, VERSION,
 };
-use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 /// The offer of a client: m-lines in `slots` are recvonly, the others sendonly.
-#[derive(Debug, Serialize)]
+#[derive(Debug)]
 pub(super) struct Offer {
     /// The client's id, which is unique while the server runs.
     pub(super) client: u64,

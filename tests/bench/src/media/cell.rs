@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     fn cell() -> Cell {
-        let who = Who::Server(Kind::Pion);
+        let who = Who::Server(Kind::Plain);
         let step = Step { workload: Workload::W1, path: Path::Lo, size: 25, leg: 1, who };
         Cell { packets: 1_000_000, cpu_ns: 8_000_000_000, ..Cell::empty(step) }
     }
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn a_journal_line_can_be_read_back() {
-        for who in [Who::Server(Kind::Pion), Who::Floor] {
+        for who in [Who::Server(Kind::Plain), Who::Floor] {
             let cell = Cell { step: Step { who, ..cell().step }, ..cell() };
             let line = serde_json::to_string(&cell).expect("it can be serialized");
             let back: Cell = serde_json::from_str(&line).expect(&line);

@@ -30,7 +30,7 @@ pub(crate) struct Join {
     #[arg(long, value_delimiter = ',', default_value = "0,50,100,200")]
     round_trips: Vec<u64>,
     /// Servers.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Pion, Kind::Janus])]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Janus])]
     servers: Vec<Kind>,
     /// The number of participants that join one after the other.
     #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u16).range(1..=1000))]

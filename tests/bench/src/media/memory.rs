@@ -36,7 +36,7 @@ pub(crate) struct Memory {
     #[arg(long, value_delimiter = ',', default_value = "50,200,350,500")]
     sizes: Vec<u16>,
     /// Servers.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Pion, Kind::Janus])]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Janus])]
     servers: Vec<Kind>,
     /// How many seconds to wait after everyone has connected before measuring the memory.
     #[arg(long, default_value_t = 10)]
@@ -203,7 +203,7 @@ mod tests {
     #[test]
     fn memory_of_an_idle_server_is_subtracted() {
         let cell = |connections: u16| Cell {
-            server: Kind::Pion,
+            server: Kind::Janus,
             state: State::Idle,
             connections,
             pss: 50_000_000 + u64::from(connections) * 2_048,

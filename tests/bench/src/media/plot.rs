@@ -67,7 +67,6 @@ const fn colour(who: Who) -> RGBColor {
     match who {
         Who::Server(Kind::Plenary) => RGBColor(0, 114, 178),
         Who::Server(Kind::Plain) => RGBColor(230, 159, 0),
-        Who::Server(Kind::Pion) => RGBColor(0, 158, 115),
         Who::Server(Kind::Janus) => RGBColor(213, 94, 0),
         Who::Floor => RGBColor(110, 110, 110),
     }
@@ -84,11 +83,11 @@ mod tests {
             let step = Step { workload: Workload::W3, path: Path::Lo, size, leg: 0, who: Who::Server(kind) };
             Cell { packets: 10, cpu_ns: u64::from(size), ..Cell::empty(step) }
         };
-        let cells = [20, 50].map(|size| [cell(size, Kind::Plenary), cell(size, Kind::Pion)]).concat();
+        let cells = [20, 50].map(|size| [cell(size, Kind::Plenary), cell(size, Kind::Plain)]).concat();
         let folder = tempfile::tempdir().expect("a folder");
         let files = draw(&Table::new(&cells), folder.path()).expect("plots");
         assert_eq!(files, [folder.path().join("w3-lo.svg")]);
         let svg = std::fs::read_to_string(&files[0]).expect("the file");
-        assert!(svg.contains("plenary") && svg.contains("pion") && svg.matches("<polyline").count() >= 2, "{svg}");
+        assert!(svg.contains("plenary") && svg.contains("plain") && svg.matches("<polyline").count() >= 2, "{svg}");
     }
 }

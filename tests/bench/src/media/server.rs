@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::path::{Path as FilePath, PathBuf};
+use std::path::Path as FilePath;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -19,7 +19,6 @@ use tokio::time::timeout;
 use super::adapter::{self, Backend};
 use super::janus::Janus;
 use super::network::{Network, Path};
-use super::pion::Pion;
 use super::window::ServerProcesses;
 use crate::directory::system::until_serving;
 
@@ -42,8 +41,6 @@ pub(crate) enum Kind {
     Plenary,
     /// A single-threaded SFU on str0m without optimisations.
     Plain,
-    /// An SFU on Pion 3.1.56.
-    Pion,
     /// Debian's Janus with VideoRoom.
     Janus,
 }
@@ -63,7 +60,6 @@ impl Kind {
         match self {
             Self::Plenary => "plenary",
             Self::Plain => "plain",
-            Self::Pion => "pion",
             Self::Janus => "janus",
         }
     }
@@ -78,9 +74,6 @@ impl fmt::Display for Kind {
 /// The settings of the other servers.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Tuning {
-    /// The built binary of the SFU on Pion (`scripts/bench` builds it).
-    #[arg(long, default_value = ".run/bench/pion")]
-    pion: PathBuf,
     /// Janus's `event_loops`.
     #[arg(long, default_value_t = 1)]
     janus_loops: u32,
@@ -114,7 +107,6 @@ impl Server {
                 words.map(str::to_owned).into()
             }
             Kind::Plain => vec![this, "plain".into(), "--listen".into(), address],
-            Kind::Pion => vec![tuning.pion.display().to_string(), "--listen".into(), address],
             Kind::Janus => {
                 configure_janus(folder.path(), &address, tuning)?;
                 vec!["janus".into(), "-F".into(), folder.path().display().to_string()]
@@ -127,10 +119,6 @@ impl Server {
         let mut adapter = JoinSet::new();
         let url = match kind {
             Kind::Plenary | Kind::Plain => format!("http://{}", announced(kind, stdout, &mut adapter).await?),
-            Kind::Pion => {
-                let backend = Pion::connect(announced(kind, stdout, &mut adapter).await?).await?;
-                open(&mut adapter, network.participants_address(path), backend).await?
-            }
             Kind::Janus => {
                 read_on(stdout, &mut adapter);
                 let at = SocketAddr::new(network.address(path), JANUS_PORT);
