@@ -265,6 +265,11 @@ impl Crowd {
         self.everyone.iter().flatten().count()
     }
 
+    /// The participants who have joined, in the order of their joins.
+    pub fn participants(&self) -> impl Iterator<Item = &Participant> {
+        self.everyone.iter().flatten().map(|present| &present.participant)
+    }
+
     /// Resets the measurements of gaps, freezes and delays.
     pub async fn measure(&mut self) {
         join_all(self.everyone.iter().flatten().map(|present| present.participant.measure())).await;

@@ -1,4 +1,4 @@
-//! Measures the CPU time per delivered packet: workloads W1 to W3 on Plenary, other servers and a lower bound, on
+//! Measures the CPU time per delivered packet: the [`workload`]s on Plenary, other servers and a lower bound, on
 //! loopback and over a veth pair.
 //!
 //! ```text
@@ -28,6 +28,7 @@ mod plot;
 mod profile;
 mod quality;
 mod relay;
+mod seminar;
 mod server;
 mod setup;
 mod sink;
@@ -63,7 +64,7 @@ use self::server::{Kind, Server, Tuning};
 use self::setup::Setup;
 use self::sink::Sink;
 use self::table::Table;
-use self::window::{LoadedServer, Window};
+use self::window::Window;
 use self::workload::Workload;
 use crate::clock::{now, seconds};
 use crate::host::{Conditions, Watch};
@@ -80,7 +81,7 @@ pub(crate) struct Media {
     #[arg(long, default_value = ".run/bench")]
     folder: PathBuf,
     /// Workloads, separated by commas. W4, W5 and W6 are the commands `memory`, `join` and `relay`.
-    #[arg(long, value_enum, value_delimiter = ',', default_values_t = Workload::ALL)]
+    #[arg(long, value_enum, value_delimiter = ',', default_values_t = Workload::COMMON)]
     workloads: Vec<Workload>,
     /// Servers, separated by commas. Plenary is compared with the others. Janus is not measured on lo.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Kind::Plenary, Kind::Plain, Kind::Janus])]
@@ -88,7 +89,7 @@ pub(crate) struct Media {
     /// Network paths between participants and servers.
     #[arg(long, value_enum, value_delimiter = ',', default_values_t = [Path::Lo, Path::Veth])]
     paths: Vec<Path>,
-    /// Numbers of subscribers or rooms, instead of the default sizes of each workload.
+    /// Numbers of subscribers, rooms or participants, instead of the default sizes of each workload.
     #[arg(long, value_delimiter = ',')]
     sizes: Option<Vec<u16>>,
     /// Measure each workload only at a medium size that overloads no server.
@@ -186,7 +187,7 @@ impl Media {
         (0..legs).flat_map(move |leg| {
             let taking_part: Vec<Legs> = rows.iter().filter(|row| leg < row.legs).copied().collect();
             taking_part.into_iter().flat_map(move |Legs { workload, path, size, .. }| {
-                self.all(path, leg).into_iter().map(move |who| Step { workload, path, size, leg, who })
+                self.all(workload, path, leg).into_iter().map(move |who| Step { workload, path, size, leg, who })
             })
         })
     }
@@ -208,10 +209,10 @@ impl Media {
         rows
     }
 
-    /// The servers that support a path, plus the lower bound. The order is reversed in odd legs.
-    fn all(&self, path: Path, leg: u32) -> Vec<Who> {
-        let servers = self.servers.iter().filter(|kind| kind.runs_on(path)).map(|kind| Who::Server(*kind));
-        let mut all: Vec<Who> = servers.chain([Who::Floor]).collect();
+    /// The servers that support a workload and a path, plus the lower bound. The order is reversed in odd legs.
+    fn all(&self, workload: Workload, path: Path, leg: u32) -> Vec<Who> {
+        let servers = self.servers.iter().copied().filter(|kind| kind.runs_on(path) && workload.runs_on(*kind));
+        let mut all: Vec<Who> = servers.map(Who::Server).chain([Who::Floor]).collect();
         if leg % 2 == 1 {
             all.reverse();
         }
@@ -228,10 +229,10 @@ impl Media {
     async fn measure_server(&self, step: Step, kind: Kind, network: &Network) -> Result<Cell> {
         let server = Server::start(kind, step.path, network, &self.tuning).await?;
         let profiles = Profiles::so_far();
-        let plan = step.workload.plan(step.size, kind, &server.url);
-        let mut loaded_server = LoadedServer::begin(server, &plan, self.settle()).await?;
+        let mut loaded_server = step.workload.begin(step.size, kind, server, self.settle()).await?;
         let time = tokio::time::sleep(Duration::from_secs(self.seconds().into()));
         let ((), window) = loaded_server.watch(time).await?;
+        step.workload.check(&loaded_server.crowd, &window).await?;
         let Summary { delay_ms, .. } = loaded_server.end().await?;
         let Window { packets, lost, cpu_ns, seconds, generator, load, .. } = window;
         Ok(Cell {
@@ -252,7 +253,7 @@ impl Media {
     /// Measures the CPU time for only encrypting and sending.
     async fn measure_floor(&self, step: Step, network: &Network) -> Result<Cell> {
         let sink = Sink::open()?;
-        let traffic = step.workload.traffic();
+        let traffic = step.workload.traffic(step.size);
         let to = std::net::SocketAddr::new(network.participants_address(step.path), sink.port);
         let arguments = [
             ("--to", to.to_string()),
@@ -307,6 +308,13 @@ mod tests {
         let steps = steps(&["--workloads", "w1", "--paths", "veth", "--sizes", "25", "--rounds", "1"]);
         let names: Vec<&str> = steps.iter().map(|step| step.who.name()).collect();
         assert_eq!(names, ["plenary", "plain", "janus", "floor", "floor", "janus", "plain", "plenary"]);
+    }
+
+    #[test]
+    fn the_seminar_runs_only_on_plenary_and_the_floor() {
+        let steps = steps(&["--workloads", "seminar", "--paths", "veth", "--rounds", "1"]);
+        let names: Vec<&str> = steps.iter().map(|step| step.who.name()).collect();
+        assert_eq!(names, ["plenary", "floor", "floor", "plenary"]);
     }
 
     #[test]

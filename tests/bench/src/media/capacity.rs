@@ -42,7 +42,7 @@ pub(crate) struct Capacity {
     /// The workload.
     #[arg(long, value_enum, default_value = "w2")]
     workload: Workload,
-    /// The number of rooms or subscribers. Default: 10 rooms, or 100 subscribers.
+    /// The number of rooms, subscribers or participants. Default: a medium size of the workload.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..=1000))]
     size: Option<u16>,
     /// Servers, separated by commas.
@@ -102,8 +102,7 @@ impl Capacity {
     /// Returns the trial with a whole core, and the good one with the lowest limit.
     async fn search(&self, kind: Kind, network: &Network, journal: &mut Journal) -> Result<[Trial; 2]> {
         let server = Server::start(kind, Path::Veth, network, &self.tuning).await?;
-        let plan = self.workload.plan(self.size(), kind, &server.url);
-        let mut loaded = LoadedServer::begin(server, &plan, SETTLE).await?;
+        let mut loaded = self.workload.begin(self.size(), kind, server, SETTLE).await?;
         let mut search = Search { max_delay_ms: self.max_delay_ms.into(), trials: Vec::new() };
         while let Some(limit) = search.next_limit() {
             let trial = self.measure(kind, &mut loaded, limit).await?;

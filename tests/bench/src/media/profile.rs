@@ -9,7 +9,7 @@ use clap::Args;
 use super::network::{Network, Path};
 use super::server::{Kind, Server, Tuning};
 use super::setup::Setup;
-use super::window::{LoadedServer, Window};
+use super::window::Window;
 use super::workload::{SETTLE, Workload};
 use crate::clock::seconds;
 use crate::profile::{Events, Recording};
@@ -29,7 +29,7 @@ pub(crate) struct Profile {
     /// The folder in which a new folder for the samples and the flame graph is created.
     #[arg(long, default_value = ".run/bench")]
     folder: PathBuf,
-    /// The number of subscribers or rooms; default: a medium size of the workload.
+    /// The number of subscribers, rooms or participants; default: a medium size of the workload.
     #[arg(long)]
     size: Option<u16>,
     /// The server.
@@ -54,10 +54,10 @@ impl Profile {
         print_progress(format!("{} {size} {}, {} s", self.workload, self.workload.unit(), self.seconds));
         let (recording, window, events) = setup.run(async {
             let server = Server::start(self.server, self.path, &setup.network, &self.tuning).await?;
-            let plan = self.workload.plan(size, self.server, &server.url);
-            let mut loaded_server = LoadedServer::begin(server, &plan, SETTLE).await?;
+            let mut loaded_server = self.workload.begin(size, self.server, server, SETTLE).await?;
             let record = Recording::make(loaded_server.server.pid, Duration::from_secs(self.seconds), &folder);
             let (recording, window) = loaded_server.watch(record).await?;
+            self.workload.check(&loaded_server.crowd, &window).await?;
             let events = Events::count(loaded_server.server.pid, COUNTING, &folder).await;
             loaded_server.end().await?;
             anyhow::Ok((recording?, window, events))

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::net::{IpAddr, SocketAddr};
-use std::path::Path as FilePath;
+use std::path::{Path as FilePath, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -71,9 +71,12 @@ impl fmt::Display for Kind {
     }
 }
 
-/// The settings of the other servers.
+/// The settings of the servers.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Tuning {
+    /// A `plenary` binary to measure, instead of the node that is built into this program.
+    #[arg(long)]
+    binary: Option<PathBuf>,
     /// Janus's `event_loops`.
     #[arg(long, default_value_t = 1)]
     janus_loops: u32,
@@ -103,8 +106,15 @@ impl Server {
             Kind::Plenary => {
                 // Provide the data folder, because the process is killed at the end and could not remove its own.
                 let data = folder.path().join("data").display().to_string();
-                let words = [&this, "plenary", "dev", "--port", "0", "--bind", &address, "--data", &data];
-                words.map(str::to_owned).into()
+                let mut program = match &tuning.binary {
+                    Some(binary) => {
+                        let found = binary.canonicalize().with_context(|| format!("--binary {}", binary.display()))?;
+                        vec![found.display().to_string()]
+                    }
+                    None => vec![this, "plenary".to_owned()],
+                };
+                program.extend(["dev", "--port", "0", "--bind", &address, "--data", &data].map(str::to_owned));
+                program
             }
             Kind::Plain => vec![this, "plain".into(), "--listen".into(), address],
             Kind::Janus => {

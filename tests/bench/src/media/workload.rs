@@ -1,15 +1,18 @@
-//! The workloads W1 to W3. They are identical for all servers and match what Plenary forwards: one layer per video, and
-//! three audio tracks per subscriber.
+//! The workloads. W1 to W3 are identical for all servers and match what Plenary forwards: one layer per video, and
+//! three audio tracks per subscriber. The [`seminar`] uses simulcast, so it runs only on Plenary.
 
 use std::fmt;
 use std::time::Duration;
 
-use plenary_participant::load::Plan;
+use anyhow::{Result, ensure};
+use plenary_participant::load::{Crowd, Plan};
 use plenary_participant::{Trace, Video};
 use serde::{Deserialize, Serialize};
 
 use super::network::Path;
-use super::server::Kind;
+use super::seminar;
+use super::server::{Kind, Server};
+use super::window::{LoadedServer, Window};
 
 /// Opus frames per second, of 20 ms each.
 pub(super) const AUDIO_EACH_SECOND: u64 = 50;
@@ -30,7 +33,7 @@ const ROOM: u16 = 4;
 /// The number of speakers in W3.
 const SPEAKERS: u16 = 10;
 /// The number of audio tracks that each subscriber receives: the limit of Plenary, used for all servers.
-const VOICES: u16 = 3;
+pub(super) const VOICES: u16 = 3;
 
 /// The publishers and subscribers of a measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, clap::ValueEnum)]
@@ -43,6 +46,9 @@ pub(crate) enum Workload {
     W2,
     /// Ten speakers without video. Each subscriber hears three of them. The size is the number of subscribers.
     W3,
+    /// Everyone sends simulcast video, and receives all others at 150 kbit/s. Three speak. The size is the number of
+    /// participants. Only for Plenary.
+    Seminar,
 }
 
 /// The traffic to one subscriber.
@@ -71,7 +77,12 @@ pub(super) const fn sounds_with(frame: u64) -> u64 {
 }
 
 impl Workload {
-    pub(super) const ALL: [Self; 3] = [Self::W1, Self::W2, Self::W3];
+    /// The workloads that every server supports.
+    pub(super) const COMMON: [Self; 3] = [Self::W1, Self::W2, Self::W3];
+
+    pub(super) const fn runs_on(self, kind: Kind) -> bool {
+        !matches!(self, Self::Seminar) || matches!(kind, Kind::Plenary)
+    }
 
     /// The default sizes: subscribers or rooms. The last one is measured most often; in a short run, it is the only one
     /// on loopback.
@@ -83,6 +94,8 @@ impl Workload {
             (Self::W2, true) => &[1, 5, 10, 20],
             (Self::W3, false) => &[100],
             (Self::W3, true) => &[20, 50, 100, 200],
+            (Self::Seminar, false) => &[20],
+            (Self::Seminar, true) => &[12, 20, 25],
         };
         if path == Path::Lo && !full { &all[all.len() - 1..] } else { all }
     }
@@ -92,6 +105,8 @@ impl Workload {
         match self {
             Self::W1 | Self::W3 => 100,
             Self::W2 => 10,
+            // As many packets as in W2. The load generator has only one core.
+            Self::Seminar => 20,
         }
     }
 
@@ -100,6 +115,7 @@ impl Workload {
         match self {
             Self::W1 | Self::W3 => "subscribers",
             Self::W2 => "rooms of 4",
+            Self::Seminar => "participants",
         }
     }
 
@@ -108,33 +124,41 @@ impl Workload {
             Self::W1 => "one publisher with video of 1500 kbit/s and audio",
             Self::W2 => "rooms of four, each with video of 500 kbit/s and audio",
             Self::W3 => "audio only: ten speakers, each subscriber hears three",
+            Self::Seminar => "everyone sees all others at 150 kbit/s, and three speak",
         }
     }
 
-    pub(super) const fn traffic(self) -> Traffic {
+    pub(super) const fn traffic(self, size: u16) -> Traffic {
         match self {
             Self::W1 => Traffic { pictures: 1, kbps: 1500, voices: 1 },
             Self::W2 => Traffic { pictures: ROOM - 1, kbps: 500, voices: ROOM - 1 },
             Self::W3 => Traffic { pictures: 0, kbps: 0, voices: VOICES },
+            Self::Seminar => Traffic { pictures: size.saturating_sub(1), kbps: seminar::TILE_KBPS, voices: VOICES },
         }
     }
 
     /// The number of participants that receive media.
     pub(super) const fn receivers(self, size: u16) -> u16 {
         match self {
-            Self::W1 | Self::W3 => size,
+            Self::W1 | Self::W3 | Self::Seminar => size,
             Self::W2 => size * ROOM,
         }
     }
 
     /// The plan for the participants that run this workload against a server.
     pub(super) fn plan(self, size: u16, kind: Kind, url: &str) -> Plan {
-        let Traffic { pictures, kbps, voices } = self.traffic();
-        let apart = self != Self::W2 || kind.needs_two_connections();
+        let Traffic { pictures, kbps, voices } = self.traffic(size);
+        let apart = matches!(self, Self::W1 | Self::W3) || kind.needs_two_connections();
+        let video = match self {
+            Self::W1 | Self::W2 => Some(Video { bitrate: kbps * 1000, trace: TRACE, ..Video::default() }),
+            Self::W3 => None,
+            Self::Seminar => Some(seminar::camera()),
+        };
         let (rooms, publishers, subscribers) = match self {
             Self::W1 => (1, 1, size),
             Self::W2 => (size, ROOM, if kind.needs_two_connections() { ROOM } else { 0 }),
             Self::W3 => (1, SPEAKERS, size),
+            Self::Seminar => (1, size, 0),
         };
         Plan {
             meeting: None,
@@ -146,11 +170,11 @@ impl Workload {
             spare: 0,
             joins_per_second: JOINS,
             hold: Duration::ZERO,
-            video: (pictures > 0).then(|| Video { bitrate: kbps * 1000, trace: TRACE, ..Video::default() }),
+            video,
             pictures,
             voices,
             apart,
-            silent: false,
+            silent: self == Self::Seminar,
             decodable: false,
             recording_consent: false,
             audience: false,
@@ -158,6 +182,29 @@ impl Workload {
             warm: false,
             deadline: TIMEOUT,
         }
+    }
+
+    /// Starts this workload on a server, waits until everyone receives media, and then waits for another `settle`.
+    pub(super) async fn begin(
+        self,
+        size: u16,
+        kind: Kind,
+        server: Server,
+        settle: Duration,
+    ) -> Result<LoadedServer<Server>> {
+        ensure!(self.runs_on(kind), "the workload {self} does not run on {kind}");
+        let plan = self.plan(size, kind, &server.url);
+        let loaded_server = LoadedServer::begin(server, &plan, Duration::ZERO).await?;
+        if self == Self::Seminar {
+            seminar::start(&loaded_server.crowd).await?;
+        }
+        tokio::time::sleep(settle).await;
+        Ok(loaded_server)
+    }
+
+    /// Fails if a server that selects layers delivered less than this workload asks for.
+    pub(super) async fn check(self, crowd: &Crowd, window: &Window) -> Result<()> {
+        if self == Self::Seminar { seminar::check(crowd, window).await } else { Ok(()) }
     }
 }
 
@@ -167,6 +214,7 @@ impl fmt::Display for Workload {
             Self::W1 => "W1",
             Self::W2 => "W2",
             Self::W3 => "W3",
+            Self::Seminar => "seminar",
         })
     }
 }
