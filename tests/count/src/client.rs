@@ -17,6 +17,8 @@ use crate::feed::{Feed, MediaPacket};
 
 /// The slots that the web client requests when it joins.
 const SLOTS: [(MediaKind, usize); 2] = [(MediaKind::Audio, 3), (MediaKind::Video, 4)];
+/// The slots of a participant who sees eleven others.
+const SEMINAR_SLOTS: [(MediaKind, usize); 2] = [(MediaKind::Audio, 3), (MediaKind::Video, 11)];
 /// One in this many datagrams to a subscriber is lost, deterministically, so that the cost of a packet includes NACKs
 /// and retransmissions.
 const LOST: u64 = 100;
@@ -35,6 +37,10 @@ pub(crate) enum Publishes {
     SoundAndPicture,
     /// Audio and 500 kbit/s of video, by a participant who also subscribes.
     InCall,
+    /// Audio and a small video of one packet per frame, by a participant who sees eleven others.
+    InSeminar,
+    /// The same without audio.
+    MutedInSeminar,
 }
 
 impl Publishes {
@@ -43,7 +49,17 @@ impl Publishes {
         match self {
             Self::Nothing => &[],
             Self::Sound => &[Source::Microphone],
-            Self::SoundAndPicture | Self::InCall => &[Source::Microphone, Source::Camera],
+            Self::SoundAndPicture | Self::InCall | Self::InSeminar => &[Source::Microphone, Source::Camera],
+            Self::MutedInSeminar => &[Source::Camera],
+        }
+    }
+
+    /// The number of slots of each kind; none for a participant who does not subscribe.
+    const fn slots(self) -> &'static [(MediaKind, usize)] {
+        match self {
+            Self::Sound | Self::SoundAndPicture => &[],
+            Self::Nothing | Self::InCall => &SLOTS,
+            Self::InSeminar | Self::MutedInSeminar => &SEMINAR_SLOTS,
         }
     }
 }
@@ -121,11 +137,8 @@ impl Client {
             self.lines.push(api.add_media(kind, Direction::SendOnly, None, None, None));
         }
         let mut slots = Vec::new();
-        if matches!(self.publishes, Publishes::Nothing | Publishes::InCall) {
-            for (kind, count) in SLOTS {
-                slots
-                    .extend((0..count).map(|_| api.add_media(kind, Direction::RecvOnly, None, None, None).to_string()));
-            }
+        for &(kind, count) in self.publishes.slots() {
+            slots.extend((0..count).map(|_| api.add_media(kind, Direction::RecvOnly, None, None, None).to_string()));
         }
         let (offer, pending) = api.apply().context("nothing to offer")?;
         self.pending = Some(pending);
@@ -145,8 +158,10 @@ impl Client {
     /// Starts camera and microphone.
     pub(crate) fn publish(&mut self, now: Instant) {
         let feed = self.feed.insert(Feed::new(now, self.publishes.sources().contains(&Source::Camera)));
-        if self.publishes == Publishes::InCall {
-            feed.packets_per_frame = 2;
+        match self.publishes {
+            Publishes::InCall => feed.packets_per_frame = 2,
+            Publishes::InSeminar | Publishes::MutedInSeminar => feed.packets_per_frame = 1,
+            Publishes::Nothing | Publishes::Sound | Publishes::SoundAndPicture => {}
         }
     }
 
@@ -204,7 +219,11 @@ impl Client {
     }
 
     fn write(&mut self, now: Instant, media_packet: MediaPacket) -> anyhow::Result<()> {
-        let mid = *self.lines.get(usize::from(media_packet.video)).context("no m-line for the track")?;
+        if !media_packet.video && self.publishes == Publishes::MutedInSeminar {
+            return Ok(());
+        }
+        let line = if media_packet.video { self.lines.last() } else { self.lines.first() };
+        let mid = *line.context("no m-line for the track")?;
         let pt = self.payload_type(mid).context("no codec for the m-line")?;
         let time = u32::try_from(media_packet.timestamp).context("the scenario is too long")?;
         let mut write = RtpWrite::new(pt, media_packet.sequence.into(), time, now, media_packet.payload)

@@ -9,7 +9,7 @@ use crate::simulation::{RtcpCounts, Simulation};
 
 /// The names of all scenarios, for the error message.
 pub(crate) const NAMES: &str =
-    "forwarder, fanout-1, fanout-25, livekit-25, audio-3x10, room-4, relay, viewers-100, viewers-2000";
+    "forwarder, fanout-1, fanout-25, livekit-25, audio-3x10, room-4, seminar-12, relay, viewers-100, viewers-2000";
 
 /// The deadline for all clients to connect after their offers. One second normally suffices, but a lost DTLS flight may
 /// have to be retransmitted.
@@ -19,6 +19,8 @@ const CONNECT: Duration = Duration::from_secs(5);
 const WARM_UP: Duration = Duration::from_secs(2);
 /// The time between the starts of the participants of a call, so that their packets arrive separately.
 const STAGGER: Duration = Duration::from_micros(4_700);
+/// The number of participants of a seminar who are not muted.
+const SPEAKERS: usize = 3;
 /// The deadline for a scenario, longer than any of them takes.
 const DEADLINE: Duration = Duration::from_secs(600);
 
@@ -46,6 +48,7 @@ impl Scenario {
             "fanout-25" | "livekit-25" => (1, both, 25, 1, 1),
             "audio-3x10" => (3, Publishes::Sound, 10, 1, 3),
             "room-4" => (4, Publishes::InCall, 0, 1, 1),
+            "seminar-12" => (12, Publishes::InSeminar, 0, 1, 1),
             "relay" => (1, both, 1, 2, 6),
             // Measures one of four nodes, which serves a quarter of the viewers.
             "viewers-100" => (3, Publishes::Sound, 25, 4, 1),
@@ -68,7 +71,8 @@ fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<(u64, RtcpCounts)>
     let mut simulation = Simulation::new(scenario.nodes, scenario.is_livekit);
     let last = usize::from(scenario.nodes) - 1;
     for number in 0..scenario.publishers {
-        simulation.join(number % last.max(1), scenario.publishes)?;
+        let is_muted = scenario.publishes == Publishes::InSeminar && number >= SPEAKERS;
+        simulation.join(number % last.max(1), if is_muted { Publishes::MutedInSeminar } else { scenario.publishes })?;
     }
     for _ in 0..scenario.subscribers {
         simulation.join(last, Publishes::Nothing)?;
@@ -78,7 +82,8 @@ fn round(scenario: &Scenario, packets: u64) -> anyhow::Result<(u64, RtcpCounts)>
     let has_viewers = scenario.nodes > 2;
     simulation.clients.iter_mut().for_each(|client| client.only_counts = has_viewers);
     let now = simulation.now;
-    let stagger = if scenario.publishes == Publishes::InCall { STAGGER } else { Duration::ZERO };
+    let is_call = matches!(scenario.publishes, Publishes::InCall | Publishes::InSeminar);
+    let stagger = if is_call { STAGGER } else { Duration::ZERO };
     for (number, client) in (0..).zip(&mut simulation.clients[..scenario.publishers]) {
         client.publish(now + number * stagger);
     }
