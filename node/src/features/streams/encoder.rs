@@ -58,14 +58,13 @@ pub(super) struct Flv {
 }
 
 impl Encoder {
-    /// Timestamps and segment numbers begin at the stream's age, so that they never go back in a takeover.
-    pub(super) async fn start(
-        workspace: &Workspace,
-        prefix: &str,
-        age_seconds: u64,
-    ) -> io::Result<(Self, ChildStdout)> {
-        // The first audio frame has a negative timestamp.
-        let first = age_seconds + 1;
+    /// Timestamps and segment numbers begin at the stream's age, so that they never go back in a takeover. The previous
+    /// encoder was [`DELAY`](super::production::DELAY) behind that age. This gap has room for its last AAC frame, which
+    /// outlasts the video, and for this encoder's priming frame, which precedes it.
+    pub(super) async fn start(workspace: &Workspace, prefix: &str, age_ms: u64) -> io::Result<(Self, ChildStdout)> {
+        // The added second keeps the priming frame's timestamp positive. Rounding to seconds could use up the gap, and
+        // tenths are the smallest unit that is exact in frames, samples and milliseconds.
+        let (first, tenths) = (age_ms / 1_000 + 1, age_ms % 1_000 / 100);
         let (mut rates, mut outputs) = (String::new(), String::new());
         for (number, (height, kbps)) in SIZES.into_iter().enumerate() {
             // Writing to a string never fails.
@@ -79,7 +78,7 @@ impl Encoder {
         tokio::fs::write(workspace.folder.join("index.m3u8"), playlist::index(None)).await?;
         let Process { ffmpeg, mut input, output } = workspace.start(&format!(
             "{MATROSKA_INPUT} -filter_complex {FILTERS} -map [large] -map [small] -map [sound] {VIDEO} {rates}\
-             -c:a aac -aac_coder fast -b:a {AUDIO_KBPS}k -flags +global_header -output_ts_offset {first} -f tee \
+             -c:a aac -aac_coder fast -b:a {AUDIO_KBPS}k -flags +global_header -output_ts_offset {first}.{tenths} -f tee \
              {outputs}[select=0,2:f=flv:flvflags=no_duration_filesize:flush_packets=1]pipe:1"
         ))?;
         widen(&input);

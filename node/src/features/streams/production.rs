@@ -28,7 +28,7 @@ use crate::ffmpeg::layout::FRAME_RATE;
 use crate::workers::tap::Tap;
 
 /// The stream runs this far behind the call, which leaves time for retransmissions and for starting a decoder.
-const DELAY: Duration = Duration::from_millis(500);
+pub(super) const DELAY: Duration = Duration::from_millis(500);
 
 /// How often consents, tracks, targets and captions are read from the directory.
 const FOLLOW_FRAMES: u64 = 3;
@@ -55,8 +55,7 @@ impl Streamer {
         drop(state);
         let workspace = Workspace { folder: scratch.0.clone(), memory_bytes: self.settings.memory_bytes };
         let flv = Arc::new(Flv::default());
-        let (encoder, output) =
-            Encoder::start(&workspace, &prefix, age_ms / 1_000).await.context("ffmpeg can't be started")?;
+        let (encoder, output) = Encoder::start(&workspace, &prefix, age_ms).await.context("ffmpeg can't be started")?;
         let forward = async {
             // If the output ends, the next write fails and finds the cause.
             let _ = flv.forward(output).await;

@@ -4,6 +4,7 @@ mod assignments;
 pub(super) mod cluster;
 mod holders;
 mod slides;
+mod takeover;
 
 use std::ops::Range;
 use std::path::Path;
@@ -192,7 +193,7 @@ async fn sound_and_picture_stay_together_when_pictures_are_skipped() {
     let beep = encoded(folder.path(), "aevalsrc='gte(t,2.5)*sin(3000*t)/2':s=48000:d=3", "libopus");
     send(&mut studio, start, &ada, Source::Camera, &flash);
     send(&mut studio, start, &ada, Source::Microphone, &beep);
-    let ((mut encoder, output), flv) = (Encoder::start(&workspace, "a", 60).await.unwrap(), Flv::default());
+    let ((mut encoder, output), flv) = (Encoder::start(&workspace, "a", 60_750).await.unwrap(), Flv::default());
     let encode = async {
         for frame in 0..90 {
             let time_ms = frame * 100 / 3;
