@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { sum } from './lib/numbers.mjs';
 import { delays } from './measure/network/delay.mjs';
 import { figures, recovery } from './measure/network/figures.mjs';
 
@@ -40,4 +41,21 @@ test('a gap counts even if it ends in another stream, or never', () => {
     assert.deepEqual([missing_pct, frozen_pct], [20, 20]);
     assert.deepEqual(Object.values(recovery(ticksOf(streams), 1000 * streams.indexOf('.'))), [seconds, seconds, seconds]);
   }
+});
+
+/** One tick for each list of the gaps between its frames, in ms. */
+const ticksWithGaps = (...lists) =>
+  lists.map((gaps) => ({
+    ms: sum(gaps),
+    audio: {},
+    video: { framesDecoded: gaps.length, totalInterFrameDelay: sum(gaps) / 1000, totalSquaredInterFrameDelay: sum(gaps, (ms) => (ms / 1000) ** 2) },
+  }));
+
+test('a hitch that is too short for a freeze shows in the deviation of the frame gaps', () => {
+  const deviation = (...lists) => Math.round(figures(ticksWithGaps(...lists)).frame_gap_sd_ms);
+  const even = series(5, () => 30);
+  assert.equal(deviation(even, even), 0);
+  // One gap in ten is 100 ms longer: 100 × √(0.1 × 0.9).
+  assert.equal(deviation(even, even.with(2, 130)), 30);
+  assert.equal(deviation([]), NaN);
 });

@@ -1,4 +1,4 @@
-// Compares calls through Plenary with direct calls over the same impaired links: `scripts/bench network`.
+// Compares calls through Plenary with direct calls and LiveKit's over the same impaired links: `scripts/bench network`.
 // docs/contributors/benchmarks/network.md explains the method.
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,10 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { startCall, startTestbed } from './network/calls.mjs';
+import { liveKitVersion } from './network/livekit.mjs';
 import { observe } from './network/observe.mjs';
-import { DEFAULTS, directSettings, parseProfiles, PROFILES } from './network/profiles.mjs';
+import { DEFAULTS, directSettings, parseProfiles, PROFILES, suitsLiveKit } from './network/profiles.mjs';
 import { printProgress, printReport } from './network/report.mjs';
-import { DIRECT, isValid, Rows } from './network/rows.mjs';
+import { DIRECT, isPlenary, isValid, LIVEKIT, Rows } from './network/rows.mjs';
 
 const FOLDER = fileURLToPath(new URL('../../../.run/bench', import.meta.url));
 const SETUP_TIMEOUT_S = 60;
@@ -21,8 +22,9 @@ Example: scripts/bench network loss20:rtt_ms=200 --seeds 1
 Manual: docs/contributors/benchmarks/network.md
 
   --binary FILE   measure this binary instead of building one
+  --server FILE   also make the calls through this binary of LiveKit's server
   --seeds LIST    the random seeds, with one call for each; default: 1,2,3
-  --via KIND      plenary or direct: only those calls
+  --via KIND      plenary, direct or livekit: only those calls
   --out FILE      JSON lines; calls that it has already are not repeated; default: .run/bench/network.jsonl
   --label NAME    the name of this build in the file; default: the binary's modification time
   --report        only print what the file has, for all builds or for --label
@@ -33,16 +35,18 @@ keys (see tests/browser/measure/network/profiles.mjs): ${Object.keys(DEFAULTS).j
 
 function parseOptions() {
   const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
-  const options = { seeds: text, via: text, out: text, label: text, report: flag, help: { ...flag, short: 'h' } };
+  const options = { server: text, seeds: text, via: text, out: text, label: text, report: flag, help: { ...flag, short: 'h' } };
   try {
     const { values, positionals } = parseArgs({ options, allowPositionals: true });
-    const { seeds = '1,2,3', out = join(FOLDER, 'network.jsonl'), via, label } = values;
+    const { seeds = '1,2,3', out = join(FOLDER, 'network.jsonl'), via, label, server } = values;
     if (!/^\d+(,\d+)*$/u.test(seeds)) throw new Error(`--seeds ${seeds}: expected numbers such as 1,2,3`);
-    if (![undefined, 'plenary', DIRECT].includes(via)) throw new Error(`--via ${via}: expected plenary or ${DIRECT}`);
-    if (label === DIRECT) throw new Error(`the label '${DIRECT}' is that of direct calls`);
+    if (![undefined, 'plenary', DIRECT, LIVEKIT].includes(via)) throw new Error(`--via ${via}: expected plenary, ${DIRECT} or ${LIVEKIT}`);
+    if (via === LIVEKIT && !server) throw new Error(`--via ${via} needs --server`);
+    if (label && !isPlenary(label)) throw new Error(`the label '${label}' is reserved for calls without Plenary`);
+    const peer = server && `${LIVEKIT} ${liveKitVersion(server)}`;
     const rows = new Rows(out);
     const profiles = values.report && positionals.length === 0 ? rows.profiles() : parseProfiles(positionals);
-    return { ...values, seeds: seeds.split(',').map(Number), rows, profiles };
+    return { ...values, seeds: seeds.split(',').map(Number), rows, profiles, peer };
   } catch (error) {
     console.error(`${error.message}\n\n${USAGE}`);
     process.exit(2);
@@ -65,12 +69,14 @@ async function measure(testbed, row) {
 }
 
 /** Seeds are the outer loop, so that an interrupted run covers all profiles. */
-function* plan({ seeds, profiles, via }, label) {
+function* plan({ seeds, profiles, via, peer }, label) {
+  const wants = (kind) => !via || via === kind;
   for (const seed of seeds) {
     for (const { profile, settings } of profiles) {
-      if (via !== DIRECT) yield { profile, label, seed, settings };
+      if (wants('plenary')) yield { profile, label, seed, settings };
       // A direct call would need a signalling service to survive a change of address.
-      if (via !== 'plenary' && !settings.move) yield { profile, label: DIRECT, seed, settings: directSettings(settings) };
+      if (wants(DIRECT) && !settings.move) yield { profile, label: DIRECT, seed, settings: directSettings(settings) };
+      if (wants(LIVEKIT) && peer && suitsLiveKit(settings)) yield { profile, label: peer, seed, settings };
     }
   }
 }
@@ -80,7 +86,7 @@ async function run(options) {
   let testbed;
   for (const planned of plan(options, label)) {
     if (rows.of(planned.label, planned.settings).some((row) => row.seed === planned.seed && isValid(row))) continue;
-    testbed ??= await startTestbed(FOLDER);
+    testbed ??= await startTestbed(FOLDER, options.server);
     const start = Date.now();
     const row = rows.add({ ...planned, ...(await measure(testbed, planned)), took_s: (Date.now() - start) / 1000 });
     printProgress(row);

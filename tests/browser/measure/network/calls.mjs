@@ -1,4 +1,4 @@
-// Connects a sender and a receiver, through Plenary's web client or directly.
+// Connects a sender and a receiver, through Plenary's web client, through LiveKit or directly.
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,14 +13,15 @@ import { post } from '../../lib/rest.mjs';
 import { startSwitch } from '../../lib/switch.mjs';
 import { clipFlags, PICTURE } from './clips.mjs';
 import { HOSTS, Links } from './links.mjs';
+import { joinRoom, startLiveKit } from './livekit.mjs';
 import { stopDrawing, trackConnections } from './page.mjs';
-import { DIRECT } from './rows.mjs';
+import { DIRECT, isLiveKit, isPlenary } from './rows.mjs';
 
 const SITE = fileURLToPath(new URL('site.mjs', import.meta.url));
 const [NODE_PORT, SITE_PORT] = [4500, 8000];
 
-/** Starts what all calls share: the network and two Chromiums. `cache` is a folder for the clips. */
-export async function startTestbed(cache) {
+/** Starts what all calls share: the network and two Chromiums. `cache` is a folder for the clips, and `server` LiveKit's binary. */
+export async function startTestbed(cache, server) {
   const network = await startSwitch(HOSTS);
   const addresses = Object.values(network.hosts).map(({ address }) => address);
   const origins = addresses.flatMap((address) => [NODE_PORT, SITE_PORT].map((port) => `http://${address}:${port}`));
@@ -28,7 +29,7 @@ export async function startTestbed(cache) {
   const start = (host, more) => launch([...flags, ...more], ['WebRtcHideLocalIpsWithMdns'], network.hosts[host].chromium);
   const [sender, receiver] = await Promise.all([start('sender', clipFlags(cache)), start('receiver', [])]);
   const startFirefox = () => launchFirefox({ 'dom.securecontext.allowlist': addresses.join(), 'network.proxy.type': 0, 'layout.frame_rate': 60 });
-  return { network, sender, receiver, startFirefox };
+  return { network, sender, receiver, startFirefox, server };
 }
 
 /** Starts the call of a row, and adds to `cleanups` what ends it. `impair` returns a function that ends the impairment. */
@@ -45,13 +46,15 @@ export async function startCall(testbed, { label, seed, settings }, cleanups) {
     await page.addInitScript(trackConnections);
     if (!settings.drawn) await page.addInitScript(stopDrawing);
   };
-  const isDirect = label === DIRECT;
-  const nodes = isDirect ? [] : [origin, edge].slice(0, settings.nodes);
+  const servers = label === DIRECT ? [] : [origin, edge].slice(0, settings.nodes);
   // The download shares a queue with the media only if both come from the same host.
-  const site = isDirect || settings.download ? await startSite(nodes.at(-1) ?? sender, cleanups) : undefined;
-  const pages = isDirect
-    ? await callDirectly(browsers, site, prepare, settings)
-    : await joinMeeting(browsers, await startMeeting(nodes, settings, cleanups), prepare, settings);
+  const site = !isPlenary(label) || settings.download ? await startSite(servers.at(-1) ?? sender, cleanups) : undefined;
+  const connect = async () => {
+    if (isPlenary(label)) return joinMeeting(browsers, await startMeeting(servers, settings, cleanups), prepare, settings);
+    const empty = await openSite(browsers, site, prepare);
+    return isLiveKit(label) ? joinRoom(empty, await startLiveKit(testbed.server, origin, cleanups), settings) : callDirectly(empty, settings);
+  };
+  const pages = await connect();
   const impair = async () => {
     await links.impair(seed);
     const traffic = await links.watch();
@@ -123,11 +126,19 @@ async function joinMeeting(browsers, urls, prepare, settings) {
   return { sender, receiver, healthy };
 }
 
-async function callDirectly(browsers, site, prepare, { direct_kbps }) {
+async function openSite(browsers, site, prepare) {
   const open = async (browser) => {
     const page = await newPage(browser);
     await prepare(page);
     await page.goto(site);
+    return page;
+  };
+  const [sender, receiver] = await Promise.all([open(browsers.sender), open(browsers.receiver)]);
+  return { sender, receiver };
+}
+
+async function callDirectly({ sender, receiver }, { direct_kbps }) {
+  for (const page of [sender, receiver]) {
     await page.evaluate(() => {
       const pc = (window.pc = new RTCPeerConnection({ bundlePolicy: 'max-bundle' }));
       pc.ontrack = ({ streams }) => (document.querySelector('video').srcObject = streams[0]);
@@ -136,9 +147,7 @@ async function callDirectly(browsers, site, prepare, { direct_kbps }) {
         return pc.localDescription.toJSON();
       };
     });
-    return page;
-  };
-  const [sender, receiver] = await Promise.all([open(browsers.sender), open(browsers.receiver)]);
+  }
   const offer = await sender.evaluate(async ({ width, height, kbps }) => {
     const stream = await navigator.mediaDevices.getUserMedia({ audio: true, video: { width, height } });
     for (const track of stream.getTracks()) {

@@ -16,12 +16,15 @@ export function figures(ticks) {
   const ms = sum(ticks, (tick) => tick.ms);
   const [audio, video] = ['audio', 'video'].map((kind) => (name) => sum(ticks, (tick) => tick[kind][name]));
   const moving = ticks.filter(hasFrames);
+  const [gap, squaredGap] = ['totalInterFrameDelay', 'totalSquaredInterFrameDelay'].map((name) => video(name) / video('framesDecoded'));
   return {
     concealed_pct: (100 * (audio('concealedSamples') - audio('silentConcealedSamples'))) / audio('totalSamplesReceived'),
     missing_pct: (100 * sum(ticks, (tick) => missing(tick) * tick.ms)) / ms,
     audio_buffer_ms: (1000 * audio('jitterBufferDelay')) / audio('jitterBufferEmittedCount'),
     video_buffer_ms: (1000 * video('jitterBufferDelay')) / video('jitterBufferEmittedCount'),
     frozen_pct: Math.min(100, (100 * frozenMs(ticks)) / ms),
+    // Shows hitches that are too short to count as freezes. For even gaps, rounding can make the variance negative.
+    frame_gap_sd_ms: 1000 * Math.sqrt(Math.max(0, squaredGap - gap ** 2)),
     fps: (1000 * video('framesDecoded')) / ms,
     height: sum(moving, (tick) => tick.video.height * tick.ms) / sum(moving, (tick) => tick.ms),
     kbps: (8 * (audio('bytesReceived') + video('bytesReceived'))) / ms,

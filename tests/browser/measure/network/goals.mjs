@@ -15,14 +15,22 @@ export function goals({ profile, settings }, ours, direct) {
 
   // A long buffer or a small picture would make the other goals easy.
   const atEqualCost = [plus('audio_buffer_ms', roundTripMs(settings)), atLeast('height', 0.9 * direct('height').median)];
-  const own = {
+  // Light loss is everyday Wi-Fi, so it may cost little delay. One freeze is up to two points.
+  const fewFreezes = plus('frozen_pct', 2);
+  const lightLoss = [plus('video_delay_ms', 40), times('missing_pct', 1), fewFreezes];
+  const byProfile = {
+    loss2: lightLoss,
+    loss5: [...lightLoss, atMost('audio_buffer_ms', 60)],
     loss20: [atMost('missing_pct', 1), times('frozen_pct', 0.5), ...atEqualCost],
+    uplink10: [fewFreezes],
     uplink20: [times('missing_pct', 0.5), times('frozen_pct', 1), ...atEqualCost],
-    burst: [times('missing_pct', 0.5), atLeast('height', 340), ...atEqualCost],
+    burst: [times('missing_pct', 0.5), times('frozen_pct', 0.5), atLeast('height', 340), ...atEqualCost],
     step: ['missing_pct', 'frozen_pct', 'full_back_s'].map((figure) => times(figure, 1)),
     outage: [atMost('full_back_s', 1), ...atEqualCost],
     move: [atMost('audio_back_s', 1.5)],
   };
+  const own = byProfile[profile] ?? [];
+  const general = ['missing_pct', 'frozen_pct'].filter((figure) => !own.some((goal) => goal.figure === figure));
   const clean = [
     plus('audio_buffer_ms', 15),
     plus('video_delay_ms', settings.nodes === 1 ? 15 : 20),
@@ -40,8 +48,8 @@ export function goals({ profile, settings }, ours, direct) {
   // On a bad link, single seconds are out of sync whenever video freezes.
   const lipSync = isClean(settings) ? atMost('lip_sync_p90_ms', 45) : { ...atMost('lip_sync_ms', 45), min: -45 };
   return [
-    ...(own[profile] ?? []),
-    ...(settings.move ? [] : ['missing_pct', 'frozen_pct'].map(withinSpread)),
+    ...own,
+    ...(settings.move ? [] : general.map(withinSpread)),
     ...(isClean(settings) ? clean : []),
     ...(settings.healthy ? healthy : []),
     ...(settings.firefox ? [] : [lipSync]),

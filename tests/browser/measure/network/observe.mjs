@@ -19,7 +19,8 @@ const MAX_LATE_PCT = 1;
 const COUNTERS = [
   'bytesReceived', 'retransmittedBytesReceived', 'packetsReceived', 'packetsLost', 'totalSamplesReceived', 'concealedSamples',
   'silentConcealedSamples', 'jitterBufferDelay', 'jitterBufferEmittedCount', 'fecPacketsReceived', 'framesDecoded',
-  'keyFramesDecoded', 'totalFreezesDuration', 'totalPausesDuration', 'nackCount', 'pliCount',
+  'keyFramesDecoded', 'totalFreezesDuration', 'totalPausesDuration', 'totalInterFrameDelay', 'totalSquaredInterFrameDelay',
+  'nackCount', 'pliCount',
 ];
 
 const stats = async (page, ...types) => JSON.parse(await page.evaluate(readStats, types));

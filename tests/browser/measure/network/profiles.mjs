@@ -12,7 +12,7 @@ export const DEFAULTS = {
   firefox: 0, // 1: the receiver is Firefox
   healthy: 0, // 1: there is a second receiver, on the sender's host
   drawn: 0, // 1: pages are drawn, which takes much CPU time without a GPU
-  direct_kbps: 700, // the video limit of the direct call: Plenary's for this camera; 0 leaves it to the browser
+  direct_kbps: 700, // the video limit of the direct call and LiveKit's: Plenary's for this camera; 0 keeps their defaults
   // During the whole call:
   rtt_ms: 40, // of the impaired link
   other_rtt_ms: 0, // of each other link to a participant
@@ -43,6 +43,7 @@ const uplink = (loss) => ({ loss, rtt_ms: 100, who: 'sender', way: 'up' });
 export const PROFILES = {
   clean,
   'two-nodes': { ...clean, nodes: 2 },
+  loss2: downlink(2),
   loss5: downlink(5),
   loss10: downlink(10),
   loss20: downlink(20),
@@ -88,6 +89,9 @@ function parseSetting(text) {
 
 /** Profiles that differ only in what Plenary does share their direct calls. */
 export const directSettings = (settings) => ({ ...settings, nodes: 1, encrypted: 0, healthy: 0 });
+
+/** A call through LiveKit has one node, one Chromium as the receiver, and no end-to-end encryption. */
+export const suitsLiveKit = ({ nodes, encrypted, firefox, healthy }) => nodes === 1 && encrypted + firefox + healthy === 0;
 
 /** The round-trip time between the sender and the receiver. */
 export const roundTripMs = ({ who, rtt_ms, other_rtt_ms }) => rtt_ms + other_rtt_ms * (who === 'relay' ? 2 : 1);

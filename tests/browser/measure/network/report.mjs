@@ -5,7 +5,8 @@ import { DIRECT, isValid, NEVER } from './rows.mjs';
 
 /** The heading, figure and decimals of each column. A table has the calls that have its first figure. */
 const TABLES = [
-  [['missing%', 'missing_pct', 1], ['buffer', 'audio_buffer_ms'], ['frozen%', 'frozen_pct', 1], ['fps', 'fps'], ['height', 'height'], ['kbit/s', 'kbps']],
+  [['missing%', 'missing_pct', 1], ['buffer', 'audio_buffer_ms'], ['frozen%', 'frozen_pct', 1], ['gap_sd', 'frame_gap_sd_ms'], ['fps', 'fps'],
+    ['height', 'height'], ['kbit/s', 'kbps']],
   [['video_ms', 'video_delay_ms'], ['audio_ms', 'audio_delay_ms'], ['sync', 'lip_sync_ms'], ['sync_p90', 'lip_sync_p90_ms']],
   [['audio_s', 'audio_back_s', 1], ['video_s', 'video_back_s', 1], ['full_s', 'full_back_s', 1]],
   [['up%', 'uplink_traffic_pct', 1], ['down%', 'downlink_traffic_pct', 1]],
@@ -70,7 +71,7 @@ export function printReport(rows, profiles, labels) {
   for (const { profile, settings } of profiles) {
     const builds = labels.map((label) => summarise(rows, profile, label, settings)).filter(({ count }) => count > 0);
     const direct = summarise(rows, profile, DIRECT, directSettings(settings));
-    summaries.push(...builds, direct);
+    summaries.push(...builds, direct, ...rows.peers().map((label) => summarise(rows, profile, label, settings)));
     for (const { label, count, notes, spread } of builds) {
       const result = verdict(goals({ profile, settings }, spread, direct.spread), notes.has('failed') ? ['a call failed'] : []);
       verdicts.push(`${[profile, label, `seeds ${count}`, ...notes].join(', ')}: ${result}`);

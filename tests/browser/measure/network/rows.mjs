@@ -3,10 +3,15 @@ import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 
-/** The label of direct calls. Every other label names a build of Plenary. */
+/** The label of direct calls. */
 export const DIRECT = 'direct';
+/** With a version after it, the label of calls through LiveKit's server. */
+export const LIVEKIT = 'livekit';
 /** Stands for Infinity, which JSON lacks. */
 export const NEVER = 'never';
+
+export const isLiveKit = (label) => label.split(' ')[0] === LIVEKIT;
+export const isPlenary = (label) => label !== DIRECT && !isLiveKit(label);
 
 /** A `cold` call counts, because a slow start is no fault of the measurement. */
 export const isValid = ({ error, flags }) => error === undefined && flags.every((flag) => flag === 'cold');
@@ -46,11 +51,16 @@ export class Rows {
     return [...new Set(this.#ofPlenary.map(({ label }) => label))];
   }
 
+  /** The labels of LiveKit's versions. */
+  peers() {
+    return [...new Set(this.#rows.map(({ label }) => label).filter(isLiveKit))];
+  }
+
   profiles() {
     return lastOfEach(this.#ofPlenary, ({ settings }) => JSON.stringify(settings)).map(({ profile, settings }) => ({ profile, settings }));
   }
 
   get #ofPlenary() {
-    return this.#rows.filter(({ label }) => label !== DIRECT);
+    return this.#rows.filter(({ label }) => isPlenary(label));
   }
 }

@@ -1,4 +1,4 @@
-// Serves the page of a direct call, and an endless download: `node site.mjs ADDRESS PORT`.
+// Serves the page of calls without Plenary, and an endless download: `node site.mjs ADDRESS PORT`.
 import { createServer } from 'node:http';
 
 const [address, port] = process.argv.slice(2);
