@@ -2,8 +2,8 @@
 //
 // Browsers do that, too, but so slowly that the active speaker changes before both are in sync.
 
-/** The offset that is left alone, because removing it would add delay. People notice late video sooner. */
-const TOLERANCE_MS = { early: 20, late: 10 };
+/** Video that is this late is left alone, because removing the offset would add delay. */
+const MAX_LAG_MS = 10;
 /** A browser's sender reports date audio by when it was sent: one packet and the encoder's lookahead after its capture. */
 const AUDIO_LAG_MS = 25;
 /** The usual shift on a clean link. */
@@ -24,8 +24,8 @@ export class LipSync {
   #leads: number[] = [];
   #idleSamples = 0;
 
-  /** Takes how far video is ahead by its timestamps. On a lossy link it keeps no lead, since repairs need that time. */
-  update(leadMs: number, isLossy: boolean): void {
+  /** Takes how far video is ahead by its timestamps, and the lead that it may keep. */
+  update(leadMs: number, maxLeadMs: number): void {
     const { shiftMs } = this;
     this.#idleSamples = 0;
     this.#leads = [...this.#leads, leadMs + AUDIO_LAG_MS + shiftMs].slice(-SAMPLES);
@@ -33,8 +33,8 @@ export class LipSync {
     const towards = (goalMs: number): number => shiftMs + clamp((aheadMs - goalMs) * GAIN, -MAX_STEP_MS, MAX_STEP_MS);
     this.shiftMs =
       (shiftMs || aheadMs) > 0
-        ? clamp(towards(isLossy ? 0 : TOLERANCE_MS.early), 0, MAX_DELAY_MS.video)
-        : clamp(towards(-TOLERANCE_MS.late), -MAX_DELAY_MS.audio, 0);
+        ? clamp(towards(maxLeadMs), 0, MAX_DELAY_MS.video)
+        : clamp(towards(-MAX_LAG_MS), -MAX_DELAY_MS.audio, 0);
   }
 
   /** Takes a sample without timestamps, for which a browser needs two sender reports. */

@@ -6,7 +6,10 @@ interface Link {
   /** Per sample and slot, beside 20 packets that arrive. */
   lost?: number;
   nacks?: number;
+  /** Of 20 ms each. */
   concealments?: number;
+  /** Comfort noise, which browsers count as concealed samples. */
+  silentMs?: number;
   freezes?: number;
   roundTripMs?: number;
   /** How far video is ahead while the targets are equal; NaN if the browser does not know. */
@@ -33,6 +36,8 @@ function browser(minDelayMs = 0) {
       packetsLost: 0,
       nackCount: 0,
       concealmentEvents: 0,
+      concealedSamples: 0,
+      silentConcealedSamples: 0,
       freezeCount: 0,
     };
   });
@@ -44,6 +49,7 @@ function browser(minDelayMs = 0) {
           lost = 0,
           nacks = 0,
           concealments = 0,
+          silentMs = 0,
           freezes = 0,
           aheadMs = 10,
           hasVideo = true,
@@ -53,6 +59,8 @@ function browser(minDelayMs = 0) {
         slot.packetsLost += lost;
         slot.nackCount += nacks;
         slot.concealmentEvents += concealments;
+        slot.concealedSamples += (concealments * 20 + silentMs) * 48;
+        slot.silentConcealedSamples += silentMs * 48;
         slot.freezeCount += freezes;
         const playing =
           10_000 + (slot.kind === 'video' ? aheadMs : AUDIO_LAG_MS) - (slot.receiver.jitterBufferTarget ?? 0);
@@ -74,12 +82,53 @@ it('leaves the buffers to the browser on a clean link, also after a single gap',
   expect(play(10, { aheadMs: -10 })).toEqual(UNTOUCHED);
 });
 
-it('waits for one retransmission while packets are lost, and only in the slots that lose them', () => {
+it('waits only for a copy of audio under light loss, and only in the slots that lose packets', () => {
   const play = browser();
-  expect(play(0.5, { lost: 5 })).toEqual([65, 90, null, null]);
-  expect(play(1.5, { lost: 5 })).toEqual([130, 150, null, null]);
+  expect(play(20, { lost: 1 })).toEqual([45, 45, null, null]);
+  expect(play(9)).toEqual([45, 45, null, null]);
+  expect(play(5)).toEqual([0, 0, null, null]);
+});
+
+it('adds nothing for pauses in speech, or for a concealed frame or a freeze now and then', () => {
+  const play = browser();
+  for (const mishap of [{ concealments: 1 }, { freezes: 1 }, { concealments: 2 }, { freezes: 1 }]) {
+    expect(play(10, { lost: 1, silentMs: 50 })[0]).toBe(45);
+    expect(play(0.25, { lost: 1, ...mishap })[0]).toBe(45);
+  }
+});
+
+it.each([{ freezes: 1 }, { concealments: 4 }])('waits for a retransmission after %o twice, for 30 s', (mishap) => {
+  const play = browser();
+  for (let round = 0; round < 2; round++) {
+    expect(play(3, { lost: 1 })[0]).toBe(45);
+    play(0.25, { lost: 1, ...mishap });
+  }
+  expect(play(29, { lost: 1 })).toEqual([130, 150, null, null]);
+  expect(play(4, { lost: 1 })).toEqual([45, 45, null, null]);
+});
+
+it('remembers the freeze that began the loss, but no earlier one', () => {
+  const play = browser();
+  const burst = { lost: 3, concealments: 3, freezes: 1 };
+  play(0.25, burst);
+  play(3);
+  expect(play(3, { lost: 1 })[0]).toBe(45);
+  play(15);
+  expect(play(0.25, burst)[0]).toBe(0);
+  expect(play(2, { lost: 1 })[0]).toBe(130);
+});
+
+it('does not wait for a freeze under heavy loss', () => {
+  const play = browser();
+  expect(play(0.5, { lost: 5 })).toEqual([45, 45, null, null]);
+  expect(play(0.25, { lost: 5 })).toEqual([110, 135, null, null]);
+  expect(play(60, { lost: 5 })).toEqual([130, 150, null, null]);
   expect(play(9)).toEqual([130, 150, null, null]);
   expect(play(10)).toEqual([0, 0, null, null]);
+});
+
+it('does not wait for a freeze on a long path', () => {
+  expect(browser()(3, { lost: 1, roundTripMs: 150 })[0]).toBe(180);
 });
 
 it('does not follow a round trip that a queue has inflated, or one that is too long', () => {
@@ -89,22 +138,27 @@ it('does not follow a round trip that a queue has inflated, or one that is too l
   expect(play(10, { lost: 5, roundTripMs: 900 })[0]).toBe(300);
 });
 
-it('waits longer if repaired video still freezes, but not for freezes without loss', () => {
+it('waits longer if repaired video still freezes', () => {
+  expect(browser()(5, { nacks: 5, freezes: 1 })[0]).toBe(150);
+});
+
+it("waits for the publisher's repairs after one freeze on a short path, but not for freezes without loss", () => {
   const play = browser();
   expect(play(5, { freezes: 1, roundTripMs: 0 })).toEqual(UNTOUCHED);
-  expect(play(2, { nacks: 5, roundTripMs: 0 })[0]).toBe(60);
-  expect(play(5, { nacks: 5, freezes: 1, roundTripMs: 0 })[0]).toBe(150);
+  expect(play(2, { nacks: 1, roundTripMs: 0 })[0]).toBe(45);
+  play(0.25, { nacks: 1, freezes: 1, roundTripMs: 0 });
+  expect(play(0.5, { nacks: 1, roundTripMs: 0 })[0]).toBe(200);
 });
 
 it('waits for redundant audio that hides the loss, but comes too late', () => {
   expect(browser()(5, { concealments: 2, roundTripMs: 0, hasVideo: false })[0]).toBe(120);
 });
 
-it('keeps waiting for duplicates of audio while they hide almost all loss', () => {
+it('keeps a delay while duplicates of audio hide almost all loss, and the longer one for 30 s', () => {
   const play = browser();
-  play(2, { concealments: 1, lost: 2, hasVideo: false });
+  play(2, { concealments: 2, lost: 2, hasVideo: false });
   for (let round = 0; round < 10; round++) {
-    expect(play(4, { hasVideo: false })[0]).toBe(130);
+    expect(play(4, { hasVideo: false })[0]).toBe(round < 7 ? 130 : 45);
     play(0.25, { lost: 1, hasVideo: false });
   }
   expect(play(15, { hasVideo: false })[0]).toBe(0);
@@ -119,9 +173,18 @@ it('adds no delay for an outage and its repairs, but for loss that goes on', () 
   expect(play(1.5, { nacks: 5 })[0]).toBe(130);
 });
 
-it('leaves video a lead of 20 ms on a clean link, and none on a lossy one', () => {
+it('does not count the freeze of an outage as a late repair', () => {
+  const play = browser();
+  play(3, { lost: 1, roundTripMs: 20 });
+  play(2, { hasAudio: false, hasVideo: false });
+  play(0.25, { lost: 150, freezes: 1 });
+  expect(play(3, { lost: 1 })[0]).toBe(45);
+});
+
+it('leaves video a lead, except while it waits for retransmissions', () => {
   const play = browser();
   expect(play(5, { aheadMs: 50 })).toEqual([null, 30, null, null]);
+  expect(play(5, { aheadMs: 50, lost: 1 })).toEqual([45, 70, null, null]);
   expect(play(5, { aheadMs: 50, lost: 5 })).toEqual([130, 180, null, null]);
 });
 

@@ -1,23 +1,34 @@
 // Sets the jitter buffer targets of the slots.
 //
 // Browsers size their buffers for jitter, so a clean link needs no target. We add what they don't provide in time:
-// room for retransmissions (`repair-delay.ts`), and lip sync (`lip-sync.ts`).
+// room for repairs (`repair-delay.ts`), and lip sync (`lip-sync.ts`).
 import type { SlotKind } from '../media/slots';
 import { LipSync } from './lip-sync';
-import { RepairDelay, type LossSample } from './repair-delay';
+import { COPY_DELAY_MS, RepairDelay, type LossSample } from './repair-delay';
 
 /** The round trip is the minimum of this many samples, 15 s, because a queue delays the original packets as well. */
 const ROUND_TRIP_SAMPLES = 60;
 /** For browsers that don't report the round trip. */
 const DEFAULT_ROUND_TRIP_MS = 80;
-/** A video's target includes the time to decode and render a frame. */
+/** The target of a video that waits for retransmissions includes the time to decode and render a frame. */
 const RENDER_MS = 20;
+/** The lead that video may keep. It saves delay while only audio waits for copies, but retransmissions need that time. */
+const LEAD_MS = { clean: 20, copies: 25, retransmissions: 0 };
 /** Targets are multiples of this, because each change blocks the page until the browser's media thread has made it. */
 const RESOLUTION_MS = 5;
 /** A sample with fewer audio packets includes a pause, which browsers count as concealment, too. */
 const SPEECH_PACKETS = 8;
+/** Opus is decoded at 48 kHz. */
+const AUDIO_SAMPLES_PER_MS = 48;
 
-type Counter = 'packetsReceived' | 'packetsLost' | 'nackCount' | 'concealmentEvents' | 'freezeCount';
+type Counter =
+  | 'packetsReceived'
+  | 'packetsLost'
+  | 'nackCount'
+  | 'concealmentEvents'
+  | 'concealedSamples'
+  | 'silentConcealedSamples'
+  | 'freezeCount';
 
 /** The fields that are read from an entry of `getStats`. */
 export interface PlayoutStats extends Partial<Record<Counter, number>> {
@@ -62,11 +73,12 @@ export class Playout {
     for (const pair of this.#pairs) {
       const [audio, video] = [sample(pair.audio), sample(pair.video)];
       const [received, lost] = [audio.received + video.received, audio.lost + video.lost];
-      pair.repair.update({ received, lost, concealments: audio.concealments, freezes: video.freezes }, roundTripMs);
-      const isLossy = pair.repair.ms > 0;
+      pair.repair.update({ ...audio, received, lost, freezes: video.freezes }, roundTripMs);
+      const { ms } = pair.repair;
+      const maxLeadMs = ms > COPY_DELAY_MS ? LEAD_MS.retransmissions : ms > 0 ? LEAD_MS.copies : LEAD_MS.clean;
       if (audio.received === 0 || video.received === 0) pair.sync.idle();
-      else if (audio.playing && video.playing) pair.sync.update(video.playing - audio.playing, isLossy);
-      else pair.sync.guess(isLossy || this.minDelayMs > 0);
+      else if (audio.playing && video.playing) pair.sync.update(video.playing - audio.playing, maxLeadMs);
+      else pair.sync.guess(ms > 0 || this.minDelayMs > 0);
       this.#apply(pair);
     }
   }
@@ -80,7 +92,7 @@ export class Playout {
   #apply({ audio, video, repair, sync: { shiftMs } }: Pair): void {
     const delayMs = Math.max(repair.ms, this.minDelayMs);
     setTarget(audio, delayMs + Math.max(-shiftMs, 0));
-    setTarget(video, delayMs + Math.min(delayMs, RENDER_MS) + Math.max(shiftMs, 0));
+    setTarget(video, delayMs + (delayMs > COPY_DELAY_MS ? RENDER_MS : 0) + Math.max(shiftMs, 0));
   }
 }
 
@@ -99,10 +111,12 @@ function entryOf(slot: RTCRtpTransceiver, inbound: PlayoutStats[]): PlayoutStats
 function sampleOf(before?: PlayoutStats, now?: PlayoutStats): SlotSample {
   const growth = (counter: Counter): number => Math.max((now?.[counter] ?? 0) - (before?.[counter] ?? 0), 0);
   const received = growth('packetsReceived');
-  const concealments = received >= SPEECH_PACKETS ? growth('concealmentEvents') : 0;
+  const isSpeech = received + growth('packetsLost') >= SPEECH_PACKETS;
+  const concealments = isSpeech ? growth('concealmentEvents') : 0;
   return {
     received,
     concealments,
+    concealedMs: isSpeech ? (growth('concealedSamples') - growth('silentConcealedSamples')) / AUDIO_SAMPLES_PER_MS : 0,
     // A packet that arrives late is taken off `packetsLost` again.
     lost: Math.max(growth('packetsLost'), growth('nackCount'), concealments),
     freezes: growth('freezeCount'),

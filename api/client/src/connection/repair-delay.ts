@@ -1,4 +1,6 @@
-// How long a slot's jitter buffer waits for retransmissions. Pure; times are counted in samples, four a second.
+// How long a slot's jitter buffer waits for repairs. Pure; times are counted in samples, four a second.
+//
+// Loss alone gets the time for one redundant copy of audio. The buffer waits for retransmissions once repairs are late.
 import { clamp } from './lip-sync';
 
 /** Below this loss, audio redundancy and a late frame now and then disturb less than a longer delay. */
@@ -10,14 +12,27 @@ const OUTAGE = { packets: 25, samples: 8 };
 /** The weight of a sample in the average loss, and the most that it counts. One gap alone stays below `MIN_LOSS`. */
 const LOSS_WEIGHT = 1 / 8;
 const MAX_SAMPLE_LOSS = 0.12;
+/** The time for one redundant copy of an audio frame. */
+export const COPY_DELAY_MS = 45;
+/**
+ * Lateness is a leaky bucket of concealed audio. It drains by 0.8 % of the time, since some frames stay lost whatever the
+ * buffer. One freeze alone does not fill it. Loss beyond `MAX_SAMPLE_LOSS` counts too, because it soon freezes video.
+ */
+const LATENESS_MS = { full: 120, leak: 2, perFreeze: 80, perExcessPacket: 15 };
+/** How long the buffer waits for retransmissions after the bucket was full, if the loss goes on. */
+const WAIT_SAMPLES = 120;
+/** A frame that is this late is a freeze. */
+const FREEZE_MS = 150;
 /** A gap is noticed when the next packet arrives, and is filled a round trip later. */
 const DETECTION_MS = 30;
-/** The time for redundant audio, whatever the round trip. */
+/** The least wait after late repairs, whatever the round trip. */
 const MIN_DELAY_MS = 60;
 /** The minimum grows while audio is still concealed, up to the last redundant copy of a frame. */
 const CONCEALMENT = { stepMs: 15, maxMs: 120 };
-/** It also grows with each freeze: repairs on a publisher's uplink take that link's round trips, which we don't know. */
+/** It also grows with each freeze. */
 const FREEZE = { stepMs: 30, maxMs: 150 };
+/** The wait for repairs on a publisher's uplink. They take that link's round trip, which we don't know, and often several. */
+const UPLINK_DELAY_MS = 200;
 /** A longer delay would disturb the conversation. */
 const MAX_DELAY_MS = 300;
 /** How long the delay stays after the loss has ended. */
@@ -30,6 +45,7 @@ export interface LossSample {
   received: number;
   lost: number;
   concealments: number;
+  concealedMs: number;
   freezes: number;
 }
 
@@ -38,23 +54,44 @@ export class RepairDelay {
   #loss = 0;
   #minMs = MIN_DELAY_MS;
   #hold = 0;
+  #latenessMs = 0;
+  #wait = 0;
   #wasSilent = false;
   #ignoredSamples = 0;
 
-  update({ received, lost, concealments, freezes }: LossSample, roundTripMs: number): void {
+  update(sample: LossSample, roundTripMs: number): void {
+    const { received, lost, concealments, freezes } = sample;
     if (this.#wasSilent && lost >= OUTAGE.packets) this.#ignoredSamples = OUTAGE.samples;
     this.#wasSilent = received === 0;
-    const loss = this.#ignoredSamples-- > 0 || this.#wasSilent ? 0 : lost / (received + lost);
+    const isOutage = this.#ignoredSamples-- > 0 || this.#wasSilent;
+    const loss = isOutage ? 0 : lost / (received + lost);
     this.#loss += (Math.min(loss, MAX_SAMPLE_LOSS) - this.#loss) * LOSS_WEIGHT;
+    this.#hold--;
     if (this.#loss >= (this.ms > 0 && loss > 0 ? MIN_HELD_LOSS : MIN_LOSS)) {
       this.#hold = HOLD_SAMPLES;
       const { stepMs, maxMs } = freezes > 0 ? FREEZE : CONCEALMENT;
       const wasTooShort = freezes + concealments > 0 && this.ms >= this.#minMs;
       if (wasTooShort && this.#minMs < maxMs) this.#minMs = Math.min(this.#minMs + stepMs, maxMs);
-    } else if (--this.#hold <= 0) {
-      this.#minMs = MIN_DELAY_MS;
     }
-    const needed = clamp(roundTripMs + DETECTION_MS, this.#minMs, MAX_DELAY_MS);
+    // Lateness counts from the first gap on, so that the freeze that begins a lossy period need not be repeated.
+    if (this.#hold <= 0 && this.#loss < MIN_HELD_LOSS) this.#latenessMs = this.#wait = 0;
+    else if (!isOutage) this.#updateLateness(sample, roundTripMs);
+    const waits = this.#wait-- > 0;
+    if (!waits) this.#minMs = MIN_DELAY_MS;
+    const needed = waits ? clamp(roundTripMs + DETECTION_MS, this.#minMs, MAX_DELAY_MS) : COPY_DELAY_MS;
     this.ms = clamp(this.#hold > 0 ? needed : 0, this.ms - STEP_MS.down, this.ms + STEP_MS.up);
+  }
+
+  #updateLateness({ received, lost, concealedMs, freezes }: LossSample, roundTripMs: number): void {
+    const { full, leak, perFreeze, perExcessPacket } = LATENESS_MS;
+    const excess = Math.max(lost - (received + lost) * MAX_SAMPLE_LOSS, 0);
+    const growthMs = concealedMs + freezes * perFreeze + excess * perExcessPacket - leak;
+    this.#latenessMs = clamp(this.#latenessMs + growthMs, 0, full);
+    const repairMs = roundTripMs + DETECTION_MS;
+    // Even a second retransmission on our own link would have been in time, so the loss is probably the publisher's.
+    const isUplink = freezes > 0 && repairMs + roundTripMs < FREEZE_MS;
+    if (isUplink) this.#minMs = UPLINK_DELAY_MS;
+    // On a long path, every retransmission would be a freeze.
+    if (isUplink || repairMs > FREEZE_MS || this.#latenessMs === full) this.#wait = WAIT_SAMPLES;
   }
 }
