@@ -10,17 +10,24 @@ mod grants;
 mod history;
 mod moves;
 mod phones;
+mod pion;
 mod placement;
 mod rooms;
 mod rpc;
 mod sizes;
 mod tracks;
 
+use std::io::Write;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE;
+use flate2::write::GzEncoder;
 use futures_util::{SinkExt, StreamExt};
 use jsonwebtoken::{EncodingKey, Header};
 use livekit_protocol::signal_request::Message as Request;
 use livekit_protocol::signal_response::Message as Response;
-use livekit_protocol::{JoinResponse, SignalRequest, SignalResponse};
+use livekit_protocol::wrapped_join_request::Compression;
+use livekit_protocol::{JoinResponse, SignalRequest, SignalResponse, WrappedJoinRequest};
 use plenary_directory::clock::Clock;
 use prost::Message as _;
 use serde_json::{Value, json};
@@ -79,6 +86,14 @@ impl<'s> Application<'s> {
 
 fn now() -> i64 {
     Clock::system().now().millis() / 1_000
+}
+
+/// A path with an encoded join request.
+fn with_request(path: &str, request: &[u8]) -> String {
+    let mut packed = GzEncoder::new(Vec::new(), flate2::Compression::default());
+    packed.write_all(request).unwrap();
+    let wrapped = WrappedJoinRequest { compression: Compression::Gzip.into(), join_request: packed.finish().unwrap() };
+    format!("{path}?join_request={}", URL_SAFE.encode(wrapped.encode_to_vec()))
 }
 
 /// Opens a WebSocket. A refusal is its status.

@@ -1,7 +1,7 @@
 //! LiveKit's protocol, so that its SDKs connect unchanged ([decision](../../adr/0009-livekit.md)).
 //!
 //! ```text
-//! GET  /rtc/v1, /rtc              signalling, for a client with one PeerConnection or with two
+//! GET  /rtc/v1, /rtc              signalling. A client has two PeerConnections only on /rtc without a join request
 //! GET  /rtc/v1/validate, …        why a client could not connect
 //! GET  /agent                     agent workers
 //! POST /twirp/{service}/{method}  the server API
@@ -85,10 +85,13 @@ pub fn fuzz(bytes: &[u8]) {
         section.prefer("vp8");
         section.set_opus_flag("stereo", true);
         section.order_layers();
+        section.remove_received_layers();
+        section.remove_codecs(|codec| codec == "H264");
         section.set_track(section.track_id().map(|id| (id.to_owned(), id.to_owned())));
-        section.deactivate();
+        section.set_direction("a=inactive");
     });
     let _ = entry::read_join_request(&text);
+    let _ = entry::read_attributes(&text);
     let _ = token::issuer(&text);
     let claims = serde_json::from_slice(bytes).and_then(json::read::<token::Claims>);
     let _ = claims.map(|claims| claims.video.permissions());

@@ -2,6 +2,7 @@
 
 use axum::http::StatusCode;
 use livekit_protocol::DisconnectReason;
+use plenary_api::ports::media::MediaEvent;
 use plenary_api::settings::Settings;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::ConsentAnswer;
@@ -9,6 +10,8 @@ use serde_json::{Value, json};
 use tokio_tungstenite::connect_async;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
+use super::connection::inject;
+use super::grants::session_of;
 use super::{Application, Client, Request, Response, connect, now};
 use crate::support::World;
 use crate::support::socket::LiveServer;
@@ -227,6 +230,7 @@ async fn a_session_is_resumed_on_any_node_but_only_by_its_own_identity() {
     let second = LiveServer::with(server.world.second_node().await).await;
     let application = Application::of(&server, "campus").await;
     let (_ada, joined) = application.join("ada", "lab", &json!({})).await;
+    inject(&server, session_of(&server, "lab", "ada"), MediaEvent::Connected);
     let sid = joined.participant.unwrap().sid;
     for (node, identity, sid, resumes) in
         [(&server, "ada", &*sid, true), (&second, "ada", &sid, true), (&server, "eve", &sid, false)]

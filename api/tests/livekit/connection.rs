@@ -5,14 +5,16 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use livekit_protocol::leave_request::Action;
+use livekit_protocol::participant_info::State as Status;
 use livekit_protocol::{
-    AddTrackRequest, AudioTrackFeature, MuteTrackRequest, PacketTrailerFeature, SessionDescription, SimulcastCodec,
-    TrackInfo, TrackSource, TrackType, UpdateParticipantMetadata, VideoLayer,
+    AddTrackRequest, AudioTrackFeature, JoinRequest, MuteTrackRequest, PacketTrailerFeature, SessionDescription,
+    SimulcastCodec, TrackInfo, TrackSource, TrackType, UpdateParticipantMetadata, VideoLayer,
 };
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ControlEvent, ControlRequest, NodeId, SessionId, Source, Timestamp};
 use plenary_directory::state::{Command, LiveKitCommand, Proposal, ProposalId, State};
+use prost::Message as _;
 use serde_json::json;
 use tokio::time::timeout;
 use tokio_tungstenite::connect_async;
@@ -20,7 +22,7 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest;
 
 use super::grants::session_of;
-use super::{Application, Client, Request, Response, connect};
+use super::{Application, Client, Request, Response, connect, with_request};
 use crate::support::socket::LiveServer;
 
 /// An audio m-line as the media workers write it.
@@ -39,13 +41,13 @@ pub(super) fn take_commands<T>(server: &LiveServer, read: impl Fn(SessionId, &Me
     taken
 }
 
-fn microphone() -> AddTrackRequest {
+pub(super) fn microphone() -> AddTrackRequest {
     let (r#type, source) = (TrackType::Audio.into(), TrackSource::Microphone.into());
     AddTrackRequest { cid: "microphone".to_owned(), r#type, source, ..Default::default() }
 }
 
 /// A camera with three layers, in the first of these codecs.
-fn camera(codecs: &[&str]) -> AddTrackRequest {
+pub(super) fn camera(codecs: &[&str]) -> AddTrackRequest {
     let codec = |codec: &&str| SimulcastCodec { codec: (*codec).to_owned(), ..Default::default() };
     AddTrackRequest {
         cid: "camera".to_owned(),
@@ -57,7 +59,7 @@ fn camera(codecs: &[&str]) -> AddTrackRequest {
     }
 }
 
-async fn publish(client: &mut Client, request: AddTrackRequest) -> TrackInfo {
+pub(super) async fn publish(client: &mut Client, request: AddTrackRequest) -> TrackInfo {
     client.send(Request::AddTrack(request)).await;
     client.until(|message| if let Response::TrackPublished(response) = message { response.track } else { None }).await
 }
@@ -222,6 +224,7 @@ async fn a_close_is_answered_at_once_and_the_session_can_then_resume() {
     let server = LiveServer::new().await;
     let application = Application::of(&server, "campus").await;
     let (mut ada, joined) = application.join("ada", "lab", &json!({})).await;
+    inject(&server, session_of(&server, "lab", "ada"), MediaEvent::Connected);
     ada.pending().await;
     ada.0.close(None).await.unwrap();
     // The native SDKs wait for the end of the connection before they resume.
@@ -231,6 +234,60 @@ async fn a_close_is_answered_at_once_and_the_session_can_then_resume() {
     let mut again = connect(&server, &path, &application.token("ada", "lab", &json!({}))).await.unwrap();
     assert!(matches!(again.until(Some).await, Response::Reconnect(_)));
     again.pending().await;
+}
+
+#[tokio::test]
+async fn someone_who_never_connected_media_leaves_soon_after_the_socket() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let (bob, _) = application.join("bob", "lab", &json!({})).await;
+    let (eve, _) = application.join("eve", "lab", &json!({})).await;
+    let (mut ada, _) = application.join("ada", "lab", &json!({})).await;
+    inject(&server, session_of(&server, "lab", "bob"), MediaEvent::Connected);
+    drop((bob, eve));
+    let left = ada.until(|message| {
+        let Response::Update(update) = message else { return None };
+        update.participants.into_iter().find(|one| one.state() == Status::Disconnected)
+    });
+    assert_eq!(timeout(Duration::from_secs(8), left).await.unwrap().identity, "eve");
+}
+
+#[tokio::test]
+async fn a_join_request_means_one_connection_and_can_publish_on_both_paths() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let request = JoinRequest { add_track_requests: vec![microphone()], ..Default::default() }.encode_to_vec();
+    for (room, path) in [("old", "/rtc"), ("new", "/rtc/v1")] {
+        let token = application.token("ada", room, &json!({}));
+        let mut ada = connect(&server, &with_request(path, &request), &token).await.unwrap();
+        ada.joined().await;
+        assert!(ada.pending().await.iter().any(|message| matches!(message, Response::TrackPublished(_))), "{path}");
+        let offers = take_commands(&server, |_, command| {
+            matches!(command, MediaCommand::Control(ControlRequest::Offer { .. })).then_some(())
+        });
+        assert!(offers.is_empty(), "{path}");
+    }
+}
+
+#[tokio::test]
+async fn the_answer_to_a_publisher_lacks_the_codecs_that_are_broken_on_its_device() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let video = "v=0\r\nm=video 9 RTP 96 108\r\na=mid:1\r\na=rtpmap:96 VP8/90000\r\na=rtpmap:108 H264/90000\r\n";
+    for (room, model, has_h264) in [("broken", "Xiaomi+2201117TI", false), ("other", "Google+Pixel+9", true)] {
+        let token = application.token("ada", room, &json!({}));
+        let mut ada = connect(&server, &format!("/rtc?device_model={model}"), &token).await.unwrap();
+        ada.joined().await;
+        publish(&mut ada, camera(&["h264"])).await;
+        let sdp = format!("{video}a=sendonly\r\na=msid:- camera\r\n");
+        ada.send(Request::Offer(SessionDescription { sdp, ..Default::default() })).await;
+        // The fake's own answer has no attributes.
+        ada.until(|message| matches!(message, Response::Answer(_)).then_some(())).await;
+        let result = Ok(format!("{video}a=recvonly\r\n"));
+        inject(&server, session_of(&server, room, "ada"), MediaEvent::Answer { request: 0, result });
+        let sdp = ada.until(|one| if let Response::Answer(one) = one { Some(one.sdp) } else { None }).await;
+        assert_eq!((sdp.contains("VP8"), sdp.contains("H264")), (true, has_h264), "{sdp}");
+    }
 }
 
 #[tokio::test]

@@ -1,11 +1,15 @@
 //! Each grant of an access token, with and without it, and what clients send with them.
 
 use axum::http::StatusCode;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE;
 use livekit_protocol::data_packet::Value as Content;
 use livekit_protocol::data_stream::header::ContentHeader;
 use livekit_protocol::data_stream::{Chunk, CompressionType, Header};
 use livekit_protocol::request_response::Reason;
-use livekit_protocol::{AddTrackRequest, DataPacket, TrackSource, TrackType, UpdateParticipantMetadata, UserPacket};
+use livekit_protocol::{
+    AddTrackRequest, DataPacket, JoinRequest, TrackSource, TrackType, UpdateParticipantMetadata, UserPacket,
+};
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ControlEvent, ControlRequest, Packet, PrivateChat, SessionId};
@@ -13,7 +17,7 @@ use plenary_directory::state::{Command, MeetingPatch, State};
 use prost::Message as _;
 use serde_json::{Value, json};
 
-use super::{Application, Client, Request, Response, connect};
+use super::{Application, Client, Request, Response, connect, with_request};
 use crate::support::socket::LiveServer;
 
 #[derive(Debug, Clone, Copy)]
@@ -251,4 +255,33 @@ async fn limited_private_chat_drops_addressed_chat_but_no_other_data() {
     let command = Command::UpdateMeeting { meeting, patch: patch.into(), expected: None };
     server.world.directory.propose(Some(meeting), command).await.unwrap();
     assert!(!reaches_bob("lk.chat").await && reaches_bob("game").await);
+}
+
+#[tokio::test]
+async fn attributes_in_the_request_need_the_grant() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    let token = |has_grant: bool| {
+        let video = json!({"room": "lab", "roomJoin": true, "canUpdateOwnMetadata": has_grant});
+        application
+            .sign(&json!({"sub": "ada", "metadata": "signed", "attributes": {"a": "0", "b": "1"}, "video": video}))
+    };
+    let asked = json!({"a": "", "b": "2", "c": "3"});
+    let plain = format!("/rtc?attributes={}", URL_SAFE.encode(asked.to_string()));
+    let with_metadata = |metadata: String| {
+        let participant_attributes = serde_json::from_value(asked.clone()).unwrap();
+        with_request("/rtc", &JoinRequest { metadata, participant_attributes, ..Default::default() }.encode_to_vec())
+    };
+    let (signed, merged) = (json!({"a": "0", "b": "1"}), json!({"a": "0", "b": "2", "c": "3"}));
+    for (path, has_grant, metadata, attributes) in [
+        (plain.clone(), true, "signed", &merged),
+        (plain, false, "signed", &signed),
+        (with_metadata("own".to_owned()), true, "own", &merged),
+        (with_metadata("own".to_owned()), false, "signed", &signed),
+    ] {
+        let own = connect(&server, &path, &token(has_grant)).await.unwrap().joined().await.participant.unwrap();
+        assert_eq!((own.metadata.as_str(), &json!(own.attributes)), (metadata, attributes), "{path} {has_grant}");
+    }
+    assert_eq!(connect(&server, &with_metadata("x".repeat(17_000)), &token(true)).await.err(), Some(413));
+    assert_eq!(connect(&server, "/rtc?attributes=nonsense", &token(true)).await.err(), Some(400));
 }

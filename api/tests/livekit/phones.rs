@@ -79,6 +79,7 @@ impl<'s> Phone<'s> {
         };
         phone.answer_offer().await;
         phone.negotiate().await;
+        inject(server, phone.session, MediaEvent::Connected);
         phone
     }
 

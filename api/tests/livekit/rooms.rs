@@ -66,3 +66,13 @@ async fn a_room_without_a_limit_takes_more_than_a_hundred_people() {
     }
     assert_eq!(server.world.directory.read_local().sessions(), clients.len());
 }
+
+#[tokio::test]
+async fn a_server_url_may_end_with_a_slash() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    connect(&server, "//rtc", &application.token("ada", "lab", &json!({}))).await.unwrap().joined().await;
+    connect(&server, "//agent", &application.sign(&json!({"video": {"agent": true}}))).await.unwrap();
+    // The route exists, but only for POST.
+    assert_eq!(connect(&server, "//twirp/livekit.RoomService/ListRooms", "").await.err(), Some(405));
+}

@@ -1,16 +1,10 @@
 //! Messages that are short, but large once they are decoded or answered.
 
-use std::io::Write;
-
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use flate2::write::GzEncoder;
-use livekit_protocol::wrapped_join_request::Compression;
-use livekit_protocol::{JoinRequest, WrappedJoinRequest};
+use livekit_protocol::JoinRequest;
 use prost::Message;
 use serde_json::json;
 
-use super::{Application, connect};
+use super::{Application, connect, with_request};
 use crate::support::socket::LiveServer;
 
 #[tokio::test]
@@ -19,11 +13,7 @@ async fn a_join_request_with_too_many_tracks_is_refused() {
     let token = Application::of(&server, "campus_123").await.token("ada", "class", &json!({}));
     let track = JoinRequest { add_track_requests: vec![Default::default()], ..Default::default() }.encode_to_vec();
     for (count, refusal) in [(2, None), (500_000, Some(400))] {
-        let mut packed = GzEncoder::new(Vec::new(), flate2::Compression::default());
-        packed.write_all(&track.repeat(count)).unwrap();
-        let wrapped =
-            WrappedJoinRequest { compression: Compression::Gzip.into(), join_request: packed.finish().unwrap() };
-        let path = format!("/rtc/v1?join_request={}", URL_SAFE_NO_PAD.encode(wrapped.encode_to_vec()));
+        let path = with_request("/rtc/v1", &track.repeat(count));
         assert_eq!(connect(&server, &path, &token).await.err(), refusal);
     }
 }

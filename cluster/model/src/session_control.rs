@@ -15,6 +15,9 @@ pub struct SessionOptions {
     pub without_red: bool,
     /// The session survives at least this long without packets. This is for clients that can't quickly replace it.
     pub outage: Duration,
+    /// The SFU follows its answers to the first connectivity checks with a check of its own. Pion otherwise waits 200 ms
+    /// before it nominates a path.
+    pub prompts_nomination: bool,
 }
 
 /// A request to the media worker of a session.

@@ -25,7 +25,7 @@ use livekit_protocol::{
     AddTrackRequest, DisconnectReason, IceServer, JoinResponse, LeaveRequest, ReconnectResponse, SessionDescription,
     SignalRequest, SignalResponse,
 };
-use plenary_directory::model::{ControlRequest, LiveKitClient, MeetingId, ParticipantId, SessionId, SessionOptions};
+use plenary_directory::model::{ControlRequest, LiveKitClient, MeetingId, ParticipantId, SessionId};
 use plenary_directory::state::{ClientChange, Command, LiveKitCommand};
 use plenary_protocol::{ClientInfo, Close, ErrorCode, Joined, ProtocolError, Push, Reply, Request, ServerFrame};
 use tokio::sync::mpsc;
@@ -45,17 +45,15 @@ use crate::limits::connections::ConnectionPermits;
 use crate::ports::media::{MediaCommand, MediaEvent};
 use crate::signalling::InternalClient;
 
-/// The SDKs choose their own tracks and define their own packets. They may encrypt frames, which a browser can't decrypt
-/// if they are wrapped in RED.
-const SESSION_OPTIONS: SessionOptions =
-    SessionOptions { bound_slots: true, opaque_data: true, without_red: true, outage: OUTAGE };
-
 /// How often clients send a ping, and after how long without a response they reconnect, in seconds.
 const PING_INTERVAL: i32 = 5;
 const PING_TIMEOUT: i32 = 15;
 
 /// How long a session survives without its WebSocket or without packets. The SDKs count on LiveKit's value.
 const OUTAGE: Duration = Duration::from_secs(15);
+
+/// How long a session survives without its WebSocket if its media has never connected, so that there is no call to save.
+const UNCONNECTED_OUTAGE: Duration = Duration::from_secs(2);
 
 /// The SDKs give up after a few seconds in the waiting room. Their participant stays there for this long, so that a
 /// host can admit them before the next attempt.
@@ -70,7 +68,8 @@ pub(super) struct Entry {
     pub(super) client: Arc<LiveKitClient>,
     pub(super) has_one_connection: bool,
     pub(super) auto_subscribe: bool,
-    /// The offer that came with the join request.
+    /// The tracks to publish and the offer that came with the join request.
+    pub(super) tracks: Vec<AddTrackRequest>,
     pub(super) offer: Option<SessionDescription>,
     pub(super) sdk: Sdk,
 }
@@ -136,6 +135,8 @@ struct Client {
     socket: Socket,
     /// Set while the socket is closed: when the session ends unless the client has resumed it.
     resume_by: Option<Instant>,
+    /// Whether a PeerConnection has ever connected.
+    has_connected: bool,
     ice_servers: Vec<IceServer>,
     signalling: InternalClient,
     calls: rpc::Calls,
@@ -205,6 +206,7 @@ pub(super) async fn run(
         session,
         socket,
         resume_by: None,
+        has_connected: false,
         ice_servers: Vec::new(),
         signalling,
         calls: rpc::Calls::default(),
@@ -278,7 +280,7 @@ impl Client {
                     Ok(SignalRequest { message: None }) => {}
                     // The session must not resume without the message, which may have restricted who subscribes.
                     Err(Closed) if self.socket.has_refused => return Err(End::reconnect(DisconnectReason::StateMismatch)),
-                    Err(Closed) => self.resume_by = Some(Instant::now() + OUTAGE),
+                    Err(Closed) => self.wait_for_resume(),
                 },
                 () = sleep_until(self.resume_by.unwrap_or_else(Instant::now)), if self.resume_by.is_some() => {
                     return Err(End::LOST);
@@ -298,7 +300,7 @@ impl Client {
     }
 
     async fn join(&mut self, joined: Joined) -> Result<(), End> {
-        self.command(self.session, MediaCommand::Control(ControlRequest::Configure(SESSION_OPTIONS)))?;
+        self.configure(self.session)?;
         if self.app.directory().read_local().cluster_version() >= 4 {
             Arc::make_mut(&mut self.entry.client).protocol = self.entry.sdk.protocol;
         }
@@ -327,10 +329,18 @@ impl Client {
             ..JoinResponse::default()
         }));
         self.tell_quality_of_all();
+        for request in std::mem::take(&mut self.entry.tracks) {
+            self.add_track(request);
+            self.add_tracks().await;
+        }
         match self.entry.offer.take() {
             Some(offer) => self.handle_offer(offer).await,
             None => Ok(()),
         }
+    }
+
+    fn wait_for_resume(&mut self) {
+        self.resume_by = Some(Instant::now() + if self.has_connected { OUTAGE } else { UNCONNECTED_OUTAGE });
     }
 
     /// Continues on a new socket. The last messages on the old one may have been lost, so the state is sent again.
@@ -360,10 +370,14 @@ impl Client {
         let mut messages = std::mem::take(&mut self.outbox).into_iter();
         while let Some(message) = self.resume_by.is_none().then(|| messages.next()).flatten() {
             if self.socket.send(&SignalResponse { message: Some(message) }).await.is_err() {
-                self.resume_by = Some(Instant::now() + OUTAGE);
+                self.wait_for_resume();
             }
         }
         self.outbox = messages.collect();
+    }
+
+    fn configure(&self, session: SessionId) -> Result<(), End> {
+        self.command(session, MediaCommand::Control(ControlRequest::Configure(self.entry.sdk.session_options())))
     }
 
     fn command(&self, session: SessionId, command: MediaCommand) -> Result<(), End> {

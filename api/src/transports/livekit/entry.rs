@@ -1,5 +1,6 @@
 //! Accepts the WebSocket of a LiveKit client, on the node that is to serve it.
 
+use std::collections::HashMap;
 use std::io::Read;
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use livekit_protocol::wrapped_join_request::Compression;
 use livekit_protocol::{ConnectionSettings, JoinRequest, WrappedJoinRequest};
-use plenary_directory::model::LiveKitClient;
+use plenary_directory::model::{LiveKitClient, Source};
 use prost::Message;
 
 use super::access::{Access, Credentials, parameter};
@@ -21,6 +22,7 @@ use super::client::{self, End, Entry, Sdk};
 use super::protobuf;
 use super::resume::{self, Resumable};
 use super::socket::{Socket, refuse};
+use super::token::Claims;
 use crate::app::App;
 use crate::http::in_process::InProcess;
 use crate::http::problem::{Code, Problem};
@@ -31,7 +33,10 @@ use crate::transports::node_url::Addressed;
 /// The maximum size of a join request after decompression.
 const MAX_JOIN_BYTES: u64 = 1024 * 1024;
 
-/// The number of PeerConnections that a client uses.
+/// The maximum number of tracks that a join request publishes: all of a participant's audio and video tracks.
+const MAX_JOIN_TRACKS: usize = 2 * Source::PER_TYPE as usize;
+
+/// The number of PeerConnections that a client uses on a path, unless it sends a join request, which means one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mode {
     OneConnection,
@@ -46,10 +51,11 @@ pub(super) async fn connect(
     http: Request,
 ) -> Response {
     let connecting = async {
-        let access = access?;
+        let mut access = access?;
         access.require(access.claims.video.room_join, "roomJoin")?;
         let permits = app.connections.take(access.address).map_err(refusal)?;
         let request = join_request(http.uri())?;
+        let has_one_connection = mode == Mode::OneConnection || parameter(http.uri(), "join_request").is_some();
         let (mut head, _) = http.into_parts();
         let session = resume::find(&app, &access, &request.participant_sid).filter(|_| request.reconnect);
         if let Some(node) = session.as_ref().map(|session| session.node).filter(|node| *node != app.media().node().0) {
@@ -74,6 +80,7 @@ pub(super) async fn connect(
             }));
         }
         check_draining(&app)?;
+        add_to_claims(&mut access.claims, request.metadata, request.participant_attributes);
         let (meeting, user) = open_room(&app, &access).await?;
         if let Some(copy) = copy.map(|head| Request::from_parts(head, Body::empty()))
             && let Some((_, response)) = forward_join(&app, meeting, copy, access.address).await
@@ -86,8 +93,9 @@ pub(super) async fn connect(
             access,
             meeting,
             participant,
-            has_one_connection: mode == Mode::OneConnection,
+            has_one_connection,
             auto_subscribe: request.connection_settings.is_none_or(|settings| settings.auto_subscribe),
+            tracks: request.add_track_requests.into_iter().take(MAX_JOIN_TRACKS).collect(),
             offer: request.publisher_offer,
             sdk: Sdk::of(request.client_info, &head),
         };
@@ -113,6 +121,18 @@ fn check_draining(app: &App) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Applies the metadata and the attributes of a join request, if the token lets the client change them. Empty values
+/// change nothing.
+fn add_to_claims(claims: &mut Claims, metadata: String, attributes: HashMap<String, String>) {
+    if !claims.video.permissions().can_update_metadata {
+        return;
+    }
+    if !metadata.is_empty() {
+        claims.metadata = metadata;
+    }
+    claims.attributes.extend(attributes.into_iter().filter(|(_, value)| !value.is_empty()));
+}
+
 fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {
     LiveKitClient {
         is_agent: claims.kind.eq_ignore_ascii_case("agent"),
@@ -134,13 +154,32 @@ fn join_request(uri: &Uri) -> Result<JoinRequest, Problem> {
     let flag = |name| parameter(uri, name).map(|value| value == "1" || value == "true");
     let settings = ConnectionSettings { auto_subscribe: flag("auto_subscribe").unwrap_or(true), ..Default::default() };
     let (reconnect, participant_sid) = (flag("reconnect").unwrap_or(false), parameter(uri, "sid").unwrap_or_default());
-    Ok(JoinRequest { connection_settings: Some(settings), reconnect, participant_sid, ..JoinRequest::default() })
+    let attributes = parameter(uri, "attributes").filter(|text| !text.is_empty());
+    let participant_attributes = attributes.map_or_else(|| Some(HashMap::new()), |text| read_attributes(&text));
+    let participant_attributes = participant_attributes.ok_or_else(|| {
+        Problem::new(Code::ValidationFailed, "`attributes` must be a JSON object of strings in Base64")
+    })?;
+    let connection_settings = Some(settings);
+    Ok(JoinRequest {
+        connection_settings,
+        reconnect,
+        participant_sid,
+        participant_attributes,
+        ..JoinRequest::default()
+    })
+}
+
+/// The SDKs use both alphabets of Base64.
+fn read_base64(text: &str) -> Option<Vec<u8>> {
+    URL_SAFE_NO_PAD.decode(text.trim_end_matches('=').replace(['+', ' '], "-").replace('/', "_")).ok()
+}
+
+pub(super) fn read_attributes(text: &str) -> Option<HashMap<String, String>> {
+    serde_json::from_slice(&read_base64(text)?).ok()
 }
 
 pub(super) fn read_join_request(text: &str) -> Option<JoinRequest> {
-    // The SDKs use both alphabets of Base64.
-    let text = text.trim_end_matches('=').replace(['+', ' '], "-").replace('/', "_");
-    let wrapped: WrappedJoinRequest = protobuf::decode(&URL_SAFE_NO_PAD.decode(text).ok()?).ok()?;
+    let wrapped: WrappedJoinRequest = protobuf::decode(&read_base64(text)?).ok()?;
     let mut bytes = Vec::new();
     match wrapped.compression() {
         Compression::None => bytes = wrapped.join_request,

@@ -7,6 +7,7 @@ use str0m::change::{SdpAnswer, SdpApi, SdpPendingOffer};
 use str0m::channel::ChannelConfig;
 use str0m::media::{Direction, Mid};
 
+use super::prompt::Prompt;
 use super::slot_table::SlotIndex;
 use super::{RtcTemplate, Session, Slot};
 
@@ -17,6 +18,7 @@ pub(crate) struct Control {
     options: SessionOptions,
     bindings: Vec<Binding>,
     offered: Option<Pending>,
+    prompt: Option<Prompt>,
 }
 
 impl std::fmt::Debug for Control {
@@ -33,11 +35,24 @@ impl Session {
             self.opaque = Some(Box::default());
         }
         self.liveness.tolerate(options.outage);
-        self.control = Some(Box::new(Control { options, bindings: Vec::new(), offered: None }));
+        self.control = Some(Box::new(Control { options, bindings: Vec::new(), offered: None, prompt: None }));
     }
 
     pub(super) fn options(&self) -> SessionOptions {
         self.control.as_ref().map(|control| control.options).unwrap_or_default()
+    }
+
+    /// Prepares the prompts for a client that needs them, once its first description has been accepted.
+    pub(super) fn prepare_prompt(&mut self, sdp: &str) {
+        let Some((control, ufrag)) = self.control.as_mut().zip(self.ufrag.as_ref()) else { return };
+        if control.options.prompts_nomination && control.prompt.is_none() {
+            control.prompt = Prompt::new(sdp, ufrag);
+        }
+    }
+
+    /// The prompt that has to follow a datagram, if any.
+    pub(super) fn prompt_after(&mut self, sent: &[u8]) -> Option<Vec<u8>> {
+        if self.is_connected() { None } else { self.control.as_mut()?.prompt.as_mut()?.after(sent) }
     }
 
     pub(crate) fn bind(&mut self, bindings: Vec<Binding>) {
@@ -89,6 +104,7 @@ impl Session {
         self.rtc.sdp_api().accept_answer(pending, answer).ok()?;
         // After an ICE restart, str0m uses the new credentials from now on.
         self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
+        self.prepare_prompt(sdp);
         let known = self.slots.iter().map(|slot: &Slot| (slot.mid, slot.kind));
         let slots = known.chain(added).map(|(mid, kind)| (mid, mid.to_string(), kind)).collect();
         self.renew_slots(now, slots);

@@ -48,6 +48,12 @@ impl Demux {
         self.named(local).map(Target::Claimed)
     }
 
+    /// Whether a datagram is a STUN response on a verified path. Clients answer prompts, but no session needs that.
+    pub(crate) fn is_response(&self, path: Path, contents: &[u8]) -> bool {
+        self.paths.contains_key(&path)
+            && StunMessage::parse(contents).is_ok_and(|message| message.is_successful_binding_response())
+    }
+
     /// The session with this ufrag.
     pub(crate) fn named(&self, ufrag: &str) -> Option<SessionKey> {
         self.ufrags.get(ufrag).copied()
@@ -84,6 +90,8 @@ impl Demux {
 mod tests {
     use std::net::SocketAddr;
 
+    use str0m::ice::TransId;
+
     use super::*;
     use crate::io::HostCandidate;
 
@@ -103,6 +111,17 @@ mod tests {
         demux.learn(path(1), SessionKey::new(4));
         demux.forget(path(1), session);
         assert_eq!(demux.find(path(1), &[0x80; 40]), Some(Target::Known(SessionKey::new(4))));
+    }
+
+    #[test]
+    fn a_response_is_expected_only_on_a_verified_path() {
+        let mut demux = Demux::default();
+        demux.learn(path(1), SessionKey::new(3));
+        let mut bytes = [0; 100];
+        let response = StunMessage::binding_reply(TransId::new(), path(1).client);
+        let length = response.to_bytes(Some(b"secret"), &mut bytes, |_, _| [0; 20]).unwrap();
+        assert_eq!([1, 2].map(|port| demux.is_response(path(port), &bytes[..length])), [true, false]);
+        assert!(!demux.is_response(path(1), &[1; 100]));
     }
 
     #[test]

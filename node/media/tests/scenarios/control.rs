@@ -5,11 +5,22 @@ use plenary_model::{Binding, ControlRequest, MediaKind, SessionOptions, Source};
 
 use crate::common::{Link, World, ms, secs};
 
+const OPTIONS: SessionOptions = SessionOptions {
+    bound_slots: true,
+    opaque_data: true,
+    without_red: true,
+    outage: secs(15),
+    prompts_nomination: false,
+};
+
 /// Client 1 publishes. Client 2 is connected without slots, and survives an outage of 15 s.
 fn connected(seed: u64) -> World {
+    connected_with(seed, OPTIONS)
+}
+
+fn connected_with(seed: u64, options: SessionOptions) -> World {
     let mut world = World::new(seed, &[1]);
     world.join(1, 0);
-    let options = SessionOptions { bound_slots: true, opaque_data: true, without_red: true, outage: secs(15) };
     world.enter_controlled(2, 0, options);
     world.offer_to(2, &[]);
     world.run_until(secs(5), |world| world.client(2).connected);
@@ -67,4 +78,16 @@ fn a_session_is_closed_after_a_longer_outage() {
     world.run(secs(13));
     assert!(!is_closed(&mut world));
     world.run_until(secs(3), is_closed);
+}
+
+#[test]
+fn a_client_that_needs_it_is_prompted_to_nominate_until_it_is_connected() {
+    assert_eq!(connected(84).checks_sent, 0);
+    let mut world = connected_with(84, SessionOptions { prompts_nomination: true, ..OPTIONS });
+    subscribe(&mut world);
+    receives_video(&mut world);
+    let prompts = world.checks_sent;
+    world.run(secs(10));
+    assert!(prompts > 0);
+    assert_eq!(world.checks_sent, prompts);
 }

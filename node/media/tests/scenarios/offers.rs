@@ -6,7 +6,7 @@ use std::time::{Instant, SystemTime};
 
 use plenary_media::io::{Command, HostCandidate, Input, OfferError, Output, SessionEvent, Settings};
 use plenary_media::{Sfu, generate_certificate};
-use plenary_model::{NodeId, ParticipantId, RoomId, SessionId, Source};
+use plenary_model::{ControlRequest, NodeId, ParticipantId, RoomId, SessionId, SessionOptions, Source};
 use uuid::Uuid;
 
 use crate::common::secs;
@@ -27,6 +27,13 @@ fn describe(group: Option<&str>, session: &str, lines: &[&str]) -> String {
 
 /// Returns a node's answer to an offer with these `tracks` and `slots`.
 fn answer(sdp: &str, tracks: &[&str], slots: &[&str]) -> Result<String, OfferError> {
+    answer_in(&mut open_session(), sdp, tracks, slots)
+}
+
+const SESSION: SessionId = SessionId::from_uuid(Uuid::nil());
+
+/// A worker with one session, and its time.
+fn open_session() -> (Sfu, Instant) {
     let settings = Settings {
         node: NodeId::new(1),
         worker: 0,
@@ -41,10 +48,15 @@ fn answer(sdp: &str, tracks: &[&str], slots: &[&str]) -> Result<String, OfferErr
     #[expect(clippy::disallowed_methods, reason = "an Instant can't be made otherwise")]
     let now = Instant::now();
     let mut sfu = Sfu::new(now, settings, generate_certificate());
-    let session = SessionId::from_uuid(Uuid::nil());
+    let session = SESSION;
     let (participant, room) = (ParticipantId::from_uuid(Uuid::nil()), RoomId::from_uuid(Uuid::nil()));
     sfu.handle_input(now, Input::Command(Command::OpenSession { session, participant, room, view_only: false }))
         .unwrap();
+    (sfu, now)
+}
+
+fn answer_in(worker: &mut (Sfu, Instant), sdp: &str, tracks: &[&str], slots: &[&str]) -> Result<String, OfferError> {
+    let (sfu, now, session) = (&mut worker.0, worker.1, SESSION);
     let mut unused = vec![Source::Screen, Source::Camera, Source::ScreenAudio, Source::Microphone];
     let kind = |mid: &str| {
         let at = sdp.find(&format!("a=mid:{mid}\n")).or_else(|| sdp.find(&format!("a=mid:{mid}\r"))).unwrap();
@@ -234,4 +246,28 @@ fn a_rejected_m_line_stays_rejected() {
     assert_eq!(lines(&answer(&sdp, &["0"], &[]).unwrap())[1].1, "0");
     let refused = answer(&sdp, &["0"], &["1"]);
     assert!(matches!(refused, Err(OfferError::Mid { field: "slots", .. })), "{refused:?}");
+}
+
+#[test]
+fn a_bound_slot_can_share_its_m_line_with_a_publication() {
+    let offer = |attributes: &str| {
+        let audio = format!(
+            "m=audio 9 UDP/TLS/RTP/SAVPF 111\nc=IN IP4 0.0.0.0\nTRANSPORT\na=mid:0\na=rtcp-mux\n\
+            a=rtpmap:111 opus/48000/2\n{attributes}"
+        );
+        describe(Some("0"), "", &[&audio])
+    };
+    let ssrc = |sdp: &str| sdp.lines().find(|line| line.starts_with("a=ssrc:")).unwrap().to_owned();
+    let both = offer("a=ssrc:5 cname:x\na=msid:go voice\na=sendrecv\n");
+    assert!(matches!(answer(&both, &["0"], &["0"]), Err(OfferError::Mid { field: "slots", .. })));
+
+    let mut worker = open_session();
+    let request = ControlRequest::Configure(SessionOptions { bound_slots: true, ..Default::default() });
+    worker.0.handle_input(worker.1, Input::Command(Command::Control { session: SESSION, request })).unwrap();
+    let receiving = answer_in(&mut worker, &offer("a=recvonly\n"), &[], &["0"]).unwrap();
+    let shared = answer_in(&mut worker, &both, &["0"], &["0"]).unwrap();
+    assert_eq!(lines(&shared), [line("audio", "111", "sendrecv")], "{shared}");
+    assert_eq!(ssrc(&shared), ssrc(&receiving));
+    let publishing = answer_in(&mut worker, &both.replace("sendrecv", "sendonly"), &["0"], &["0"]).unwrap();
+    assert_eq!(lines(&publishing), [line("audio", "111", "recvonly")], "{publishing}");
 }

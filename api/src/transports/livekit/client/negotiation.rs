@@ -4,8 +4,8 @@
 //! two, the node makes the offers for the second one, which is a media session of its own. It connects at the join,
 //! because Android's SDK completes no reconnect without it.
 //!
-//! **Invariant:** an m-line carries one track in its life. Clients learn a track's owner from the SDP, which does not
-//! arrive in step with the media.
+//! **Invariant:** an m-line carries one subscribed track in its life. Clients learn a track's owner from the SDP, which
+//! does not arrive in step with the media. Pion may also publish on that m-line, one track after another.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -169,8 +169,7 @@ impl Client {
         let request = SessionRequest { session, participant, meeting, room, audience: true, is_prepared: false };
         let events = self.app.media().open(request).map_err(|_| End::MEDIA_FAILED)?.events;
         self.negotiation.second = Some(SecondConnection { app: self.app.clone(), session, events });
-        self.command(session, MediaCommand::Control(ControlRequest::Configure(super::SESSION_OPTIONS)))
-            .map(|()| session)
+        self.configure(session).map(|()| session)
     }
 
     /// Tells the media worker what each negotiated m-line carries, if that has changed.
@@ -203,37 +202,74 @@ impl Client {
         self.subscriptions.is_stale = true;
     }
 
+    /// Ends the publications that an offer does not send any more, and frees the m-lines on which it sends new tracks:
+    /// Pion reuses them. Returns whether a publication has ended.
+    async fn free_lines(&mut self, offer: &Description) -> bool {
+        let (published, mut has_new_track) = (self.publications.len(), false);
+        for section in offer.sections() {
+            let is_named = |cid: &str| Some(cid) == section.track_id();
+            let is_here = |one: &Publication| one.mid.as_deref() == Some(section.mid());
+            let is_announced = self.deferred.iter().any(|(request, _)| is_named(&request.cid))
+                || self.publications.iter().any(|one| one.mid.is_none() && is_named(&one.cid));
+            // Applications may give several tracks the same id.
+            let continues = |one: &Publication| is_here(one) && is_named(&one.cid) && one.ssrc == section.ssrc();
+            let is_new = section.sends() && is_announced && !self.publications.iter().any(continues);
+            self.publications.retain(|one| !is_here(one) || section.sends() && !is_new);
+            if is_new {
+                self.negotiation.published.remove(section.mid());
+                has_new_track = true;
+            }
+        }
+        let has_ended = self.publications.len() < published;
+        if has_new_track {
+            // The Go SDK offers a track before its request is answered, and only once.
+            self.deferred.iter_mut().for_each(|(_, until)| *until = Instant::now());
+            self.add_tracks().await;
+        }
+        has_ended
+    }
+
     /// Passes the client's offer to the media worker, with the purpose of each m-line.
     pub(super) async fn handle_offer(&mut self, offer: SessionDescription) -> Result<(), End> {
         self.socket.pace.charge(COST_OF_OFFER, Instant::now());
-        self.update_subscriptions()?;
-        let Self { negotiation, publications, subscriptions, entry, .. } = self;
-        if negotiation.unanswered.len() == MAX_UNANSWERED || check_sdp_size(&offer.sdp).is_err() {
+        if self.negotiation.unanswered.len() == MAX_UNANSWERED || check_sdp_size(&offer.sdp).is_err() {
             return Err(End::MEDIA_FAILED);
         }
+        let description = Description::parse(&offer.sdp);
+        let has_ended = self.free_lines(&description).await;
+        self.update_subscriptions()?;
+        let Self { negotiation, publications, subscriptions, entry, .. } = self;
         let mut missing = Vec::new();
         if entry.has_one_connection {
             negotiation.retire(&subscriptions.tracks);
             (missing, negotiation.is_waiting) = (negotiation.missing(&subscriptions.tracks), false);
         }
         let (published, mut lines, mut unused, mut has_new_codec) = (publications.len(), 0, Vec::new(), false);
-        let description = Description::parse(&offer.sdp);
         // The phone SDKs recycle the m-line of an ended video with a new mid.
-        let mids: BTreeSet<&str> = description.mids().collect();
+        let mids: BTreeSet<&str> = description.sections().map(Section::mid).collect();
         negotiation.published.retain(|mid| mids.contains(mid.as_str()));
         let sdp = description.rewrite(|section| {
             let (mid, Some(kind)) = (section.mid().to_owned(), section.kind()) else { return };
             lines += 1;
+            section.remove_received_layers();
             // A track can be unpublished before its first offer. Its m-line then only names it.
             if (section.sends() || section.track_id().is_some()) && negotiation.published.insert(mid.clone()) {
                 // Firefox does not put the track's id into its offer, but adds its tracks in order.
                 let new = publications.iter_mut().filter(|one| one.mid.is_none() && one.source.kind() == kind);
                 let is_named = |one: &Publication| Some(one.cid.as_str()) == section.track_id();
                 let found = new.filter(|one| section.sends() || is_named(one)).min_by_key(|one| !is_named(one));
-                found.into_iter().for_each(|one| one.mid = Some(mid.clone()));
+                found.into_iter().for_each(|one| (one.mid, one.ssrc) = (Some(mid.clone()), section.ssrc()));
             }
             publications.retain(|one| one.mid.as_ref() != Some(&mid) || section.sends());
+            let carries_track = |slot: &Slot| entry.has_one_connection && slot.mid == mid && slot.track.is_some();
             if let Some(one) = publications.iter_mut().find(|one| one.mid.as_ref() == Some(&mid)) {
+                if section.sends_layers() {
+                    // Pion would expect the answer's layers from the subscribed track too, so that gets a new m-line.
+                    negotiation.slots.iter_mut().filter(|slot| carries_track(slot)).for_each(|slot| slot.track = None);
+                }
+                if !negotiation.slots.iter().any(carries_track) {
+                    section.set_direction("a=sendonly");
+                }
                 has_new_codec |= one.adopt_codec(section);
                 return section.order_layers();
             }
@@ -247,9 +283,8 @@ impl Client {
                     None => unused.push(kind),
                 }
             }
-            let carries_track = |slot: &Slot| slot.mid == mid && slot.track.is_some();
-            if !entry.has_one_connection || !negotiation.slots.iter().any(carries_track) {
-                section.deactivate();
+            if !negotiation.slots.iter().any(carries_track) {
+                section.set_direction("a=inactive");
             }
         });
         negotiation.offered = (lines, unused);
@@ -259,7 +294,7 @@ impl Client {
         let slots =
             negotiation.slots.iter().filter(|_| entry.has_one_connection).map(|slot| slot.mid.clone()).collect();
         self.command(self.session, MediaCommand::Offer { request: 0, sdp, tracks, slots })?;
-        if self.publications.len() < published || has_new_codec {
+        if has_ended || self.publications.len() < published || has_new_codec {
             // If this fails, it is tried again with the next change of the room.
             let _ = self.store_publications().await;
         }
@@ -273,7 +308,7 @@ impl Client {
         let negotiation = if self.entry.has_one_connection { &self.negotiation } else { &none };
         let answer = negotiation.describe("answer", id, sdp, |section| {
             if let Some(one) = self.publications.iter().find(|one| one.mid.as_deref() == Some(section.mid())) {
-                one.configure(section);
+                one.configure(section, &self.entry.sdk);
             }
         });
         self.outbox.push(Response::Answer(answer));
@@ -334,7 +369,13 @@ impl Client {
             }
             MediaEvent::Speakers(speakers) => self.tell_speakers(speakers),
             MediaEvent::Closed(_) => return Err(self.end_of_media().await),
-            MediaEvent::Connected | MediaEvent::Silent | MediaEvent::Busy(_) => {}
+            MediaEvent::Connected => {
+                self.has_connected = true;
+                if self.resume_by.is_some() {
+                    self.wait_for_resume();
+                }
+            }
+            MediaEvent::Silent | MediaEvent::Busy(_) => {}
             MediaEvent::Slots(_) | MediaEvent::Switching(_) | MediaEvent::Pool { .. } => {}
         }
         Ok(())

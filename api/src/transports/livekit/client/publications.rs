@@ -44,7 +44,11 @@ pub(super) struct Publication {
     pub(super) cid: String,
     /// The m-line, once the client has offered it.
     pub(super) mid: Option<String>,
+    /// The SSRC that the client offered with the m-line.
+    pub(super) ssrc: Option<u32>,
     pub(super) info: TrackInfo,
+    /// Whether the client's codec is the first one of its offer. The Go SDK offers all that it knows.
+    sends_first_codec: bool,
     /// Whether the client has been told that the track has a subscriber.
     is_subscribed: bool,
     announced_at: Instant,
@@ -58,9 +62,11 @@ impl Publication {
         codec_name(&self.info.mime_type)
     }
 
-    /// Takes the codec from the offer, because the native SDKs don't announce theirs. Returns whether it has changed.
+    /// Takes the codec from the offer, because the native SDKs and Go's don't announce theirs. Returns whether it has
+    /// changed.
     pub(super) fn adopt_codec(&mut self, section: &Section) -> bool {
-        let is_offered = section.codecs().any(|codec| codec.eq_ignore_ascii_case(self.codec()));
+        let candidates = if self.sends_first_codec { 1 } else { usize::MAX };
+        let is_offered = section.codecs().take(candidates).any(|codec| codec.eq_ignore_ascii_case(self.codec()));
         let is_known = |codec: &&str| ["VP8", "VP9", "H264", "H265", "AV1"].contains(codec);
         let Some(codec) = section.codecs().find(is_known).filter(|_| !is_offered) else { return false };
         self.info.mime_type = format!("video/{codec}");
@@ -69,8 +75,13 @@ impl Publication {
     }
 
     /// Writes into the answer how the client has asked to send the track.
-    pub(super) fn configure(&self, section: &mut Section) {
+    pub(super) fn configure(&self, section: &mut Section, sdk: &Sdk) {
         section.prefer(self.codec());
+        // The device can still decode the codecs that it can't encode, which matters if it receives on this m-line.
+        let is_own = |codec: &str| codec.eq_ignore_ascii_case(self.codec());
+        if !section.sends() && section.codecs().any(is_own) {
+            section.remove_codecs(|codec| !is_own(codec) && !sdk.can_publish(codec));
+        }
         if self.info.audio_features.contains(&AudioTrackFeature::TfNoDtx.into()) {
             section.set_opus_flag("usedtx", false);
         }
@@ -218,7 +229,9 @@ impl Client {
             source,
             cid,
             mid: None,
+            ssrc: None,
             info: info.clone(),
+            sends_first_codec: self.entry.sdk.is_go && request.simulcast_codecs.is_empty(),
             is_subscribed: false,
             announced_at: Instant::now(),
             layers: None,
@@ -326,7 +339,9 @@ mod tests {
             source,
             cid: String::new(),
             mid: None,
+            ssrc: None,
             info: TrackInfo::default(),
+            sends_first_codec: false,
             is_subscribed: false,
             announced_at: Instant::now(),
             layers: None,

@@ -3,7 +3,9 @@
 use axum::http::header::USER_AGENT;
 use axum::http::request::Parts;
 use livekit_protocol::{ClientInfo, client_info};
+use plenary_directory::model::SessionOptions;
 
+use super::OUTAGE;
 use crate::transports::livekit::access::parameter;
 
 /// The last version of Safari whose VP9 encoder makes valid SVC layers.
@@ -14,6 +16,8 @@ pub(crate) struct Sdk {
     /// The version of the protocol between clients.
     pub(super) protocol: u32,
     pub(super) is_swift: bool,
+    /// Go clients are built on Pion.
+    pub(super) is_go: bool,
     /// The codecs that the device offers, but can't encode properly.
     broken_codecs: &'static [&'static str],
 }
@@ -22,12 +26,32 @@ impl Sdk {
     /// Older clients use plain parameters instead of `info`. Browsers name themselves only in `User-Agent`.
     pub(crate) fn of(info: Option<ClientInfo>, request: &Parts) -> Self {
         let plain = |name| parameter(&request.uri, name).unwrap_or_default();
-        let (protocol, is_swift, model) = match info {
-            Some(info) => (info.client_protocol, info.sdk() == client_info::Sdk::Swift, info.device_model),
-            None => (plain("client_protocol").parse().unwrap_or(0), plain("sdk") == "swift", plain("device_model")),
+        let (protocol, sdk, model) = match info {
+            Some(info) => (info.client_protocol, Some(info.sdk()), info.device_model),
+            None => {
+                let sdk = client_info::Sdk::from_str_name(&plain("sdk").to_uppercase());
+                (plain("client_protocol").parse().unwrap_or(0), sdk, plain("device_model"))
+            }
         };
         let agent = request.headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
-        Self { protocol: protocol.try_into().unwrap_or(0), is_swift, broken_codecs: broken_codecs(agent, &model) }
+        Self {
+            protocol: protocol.try_into().unwrap_or(0),
+            is_swift: sdk == Some(client_info::Sdk::Swift),
+            is_go: sdk == Some(client_info::Sdk::Go),
+            broken_codecs: broken_codecs(agent, &model),
+        }
+    }
+
+    /// The SDKs choose their own tracks and define their own packets. They may encrypt frames, which a browser can't
+    /// decrypt if they are wrapped in RED.
+    pub(super) const fn session_options(&self) -> SessionOptions {
+        SessionOptions {
+            bound_slots: true,
+            opaque_data: true,
+            without_red: true,
+            outage: OUTAGE,
+            prompts_nomination: self.is_go,
+        }
     }
 
     pub(super) fn can_publish(&self, codec: &str) -> bool {

@@ -36,6 +36,8 @@ struct Choice {
     size: Option<(u16, u16)>,
     is_forbidden: bool,
     is_over_limit: bool,
+    /// Whether the client can't decode the track. It stays unsubscribed until the client asks for it again.
+    is_unsupported: bool,
 }
 
 #[derive(Debug, Default)]
@@ -56,7 +58,7 @@ impl Subscriptions {
     }
 
     pub(super) fn subscribe(&mut self, sids: &[String], is_subscribed: bool) {
-        self.change(sids, |choice| choice.is_subscribed = Some(is_subscribed));
+        self.change(sids, |choice| (choice.is_subscribed, choice.is_unsupported) = (Some(is_subscribed), false));
     }
 
     pub(super) fn apply_settings(&mut self, settings: &UpdateTrackSettings) {
@@ -115,7 +117,8 @@ impl Client {
                     let update = SubscriptionPermissionUpdate { participant_sid, track_sid, allowed };
                     self.outbox.push(Response::SubscriptionPermissionUpdate(update));
                 }
-                if can_subscribe && allowed && choice.is_subscribed.unwrap_or(self.entry.auto_subscribe) {
+                let is_wanted = choice.is_subscribed.unwrap_or(self.entry.auto_subscribe) && !choice.is_unsupported;
+                if can_subscribe && allowed && is_wanted {
                     let track = Track { participant: *participant, source, participant_sid, sid: sid.clone() };
                     wanted.push((track, Need::of(info, choice.is_disabled)));
                 }
@@ -138,9 +141,12 @@ impl Client {
         self.outbox.push(Response::StreamStateUpdate(StreamStateUpdate { stream_states: stream_states.collect() }));
     }
 
-    /// Tells the client that it can't decode some of its tracks.
+    /// Tells the client that it can't decode some of its tracks, and unsubscribes it from them.
     pub(super) fn tell_unsupported(&mut self, is_unsupported: impl Fn(&Track) -> bool) {
-        for track in self.subscriptions.tracks.iter().filter(|track| is_unsupported(track)) {
+        let Subscriptions { tracks, choices, is_stale, .. } = &mut self.subscriptions;
+        for track in tracks.iter().filter(|track| is_unsupported(track)) {
+            let Some(choice) = choices.get_mut(&track.sid) else { continue };
+            (choice.is_unsupported, *is_stale) = (true, true);
             let (track_sid, err) = (track.sid.clone(), SubscriptionError::SeCodecUnsupported.into());
             self.outbox.push(Response::SubscriptionResponse(SubscriptionResponse { track_sid, err }));
         }

@@ -13,19 +13,21 @@ use crate::io::OfferError;
 use crate::layer::MAX_LAYERS;
 use crate::session::config::RtcTemplate;
 
-/// The size limits of an offer.
+/// The limits of an offer.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Limits {
     slots: usize,
     /// The slots, the publish m-lines, and some that are not used any more.
     lines: usize,
     bytes: usize,
+    /// Whether the client may publish on the m-line of a slot.
+    shares_lines: bool,
 }
 
 /// The largest pool has 3 audio and 25 video slots. A browser's offer with 100 m-lines is about 150 KiB.
-pub(crate) const LIMITS: Limits = Limits { slots: 32, lines: 64, bytes: 256 * 1024 };
+pub(crate) const LIMITS: Limits = Limits { slots: 32, lines: 64, bytes: 256 * 1024, shares_lines: false };
 /// A client with bound slots needs one for each track that it has ever subscribed to.
-pub(crate) const BOUND_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 1024 * 1024 };
+pub(crate) const BOUND_LIMITS: Limits = Limits { slots: 160, lines: 160, bytes: 1024 * 1024, shares_lines: true };
 
 /// What a session has negotiated so far, and how much it may negotiate.
 #[derive(Debug, Clone, Copy)]
@@ -74,12 +76,10 @@ pub(crate) fn check(
     let purpose = |mid: &str| {
         let published = tracks.iter().any(|(track, _)| track == mid);
         let received = slots.iter().any(|slot| slot == mid);
-        if published {
-            Purpose::Publish
-        } else if received {
-            Purpose::Receive
-        } else {
-            Purpose::Other
+        match (published, received) {
+            (true, false) => Purpose::Publish,
+            (false, true) => Purpose::Receive,
+            (true, true) | (false, false) => Purpose::Other,
         }
     };
     let form = normal_form::offer(sdp, limits.lines, purpose).map_err(OfferError::Unsupported)?;
@@ -92,7 +92,7 @@ pub(crate) fn check(
         return Err(OfferError::Unsupported(format!("`slots` must begin with {}", known_slots.join(", "))));
     }
     let tracks = check_tracks(&lines, tracks)?;
-    let checked_slots = check_slots(&lines, slots, &tracks)?;
+    let checked_slots = check_slots(&lines, slots, &tracks, limits)?;
     let text = description::with_stream_ids(sdp, &lines, slots);
     let offer = SdpOffer::from_sdp_string(&text).map_err(|error| OfferError::Malformed(error.to_string()))?;
     let mut trial: Rtc = template.build(now);
@@ -175,6 +175,7 @@ fn check_slots(
     lines: &[MediaLine],
     slots: &[String],
     tracks: &[PublishLine],
+    limits: Limits,
 ) -> Result<Vec<(Mid, String, MediaKind)>, OfferError> {
     let mut checked: Vec<(Mid, String, MediaKind)> = Vec::new();
     for mid in slots {
@@ -182,7 +183,9 @@ fn check_slots(
         let line = find(lines, mid).ok_or_else(|| wrong("the description has no such m-line"))?;
         let kind = line.kind.ok_or_else(|| wrong("the m-line is neither audio nor video"))?;
         let name = Mid::from(mid.as_str());
-        if line.direction == Direction::Send || tracks.iter().any(|track| track.mid == name) {
+        let is_published = tracks.iter().any(|track| track.mid == name);
+        let is_taken = if is_published { !limits.shares_lines } else { line.direction == Direction::Send };
+        if is_taken {
             return Err(wrong("the m-line is for publishing; offer a recvonly one"));
         }
         if line.rejected {

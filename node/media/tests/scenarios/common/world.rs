@@ -83,6 +83,8 @@ pub(crate) struct World {
     pub(crate) backlogs: Vec<Backlog>,
     /// The packets that taps received, with their arrival times.
     pub(crate) tapped: Vec<(Instant, TapPacket)>,
+    /// The connectivity checks that workers have sent.
+    pub(crate) checks_sent: usize,
     workers: Vec<Worker>,
     network: Network<InFlight>,
     /// The access links that differ from [`World::access`].
@@ -156,6 +158,7 @@ impl World {
             link_losses: Vec::new(),
             backlogs: Vec::new(),
             tapped: Vec::new(),
+            checks_sent: 0,
             workers,
             network: Network::seeded(seed),
             uplinks: BTreeMap::new(),

@@ -12,6 +12,9 @@ use super::{World, address};
 use crate::common::client::Tag;
 use crate::common::network::{Flow, Link, LinkState, Quality};
 
+/// The first bytes of a connectivity check (RFC 8489 §5).
+const BINDING_REQUEST: [u8; 2] = [0, 1];
+
 #[derive(Debug)]
 pub(super) enum InFlight {
     ToWorker { worker: usize, source: SocketAddr, contents: Vec<u8> },
@@ -124,6 +127,7 @@ impl World {
             match output {
                 Output::Transmit { path, train } => {
                     datagrams += train.datagrams().len();
+                    self.checks_sent += usize::from(train.contents.starts_with(&BINDING_REQUEST));
                     let client = self.clients.iter().position(|client| client.address == path.client);
                     let unreachable = self.unreachable.filter(|(_, until)| self.now < *until).map(|(tag, _)| tag);
                     let lost = |tag| self.gone.contains(&tag) || unreachable == Some(tag);
