@@ -20,7 +20,7 @@ WITHOUT_WEB_CLIENT = "count monitoring no-speech rustdoc scenarios scripts"
 # and `*` also matches slashes.
 READERS = [
     ("api/client/*.md", "programs"),
-    ("*.md docs/images/* tests/bench/results/*", ""),
+    ("*.md docs/images/* tests/bench/livekit/* tests/bench/results/*", ""),
     (".ci/run tests/scripts/*", "scripts"),
     ("scripts/bench scripts/check scripts/fix scripts/rules.py scripts/config_reference.py", ""),
     ("deploy/chart/* tests/containers/* tests/browser/screenshots/*", ""),
