@@ -11,7 +11,8 @@ use plenary_directory::model::{MeetingId, RecordingId};
 use super::text;
 
 /// The first segments of the API paths. `/metrics` is excluded, because proxies block exactly that path.
-const API_SEGMENTS: [&str; 7] = ["api", "whip", "whep", "ws", "livez", "readyz", "openapi.json"];
+const API_SEGMENTS: [&str; 10] =
+    ["api", "whip", "whep", "ws", "rtc", "agent", "twirp", "livez", "readyz", "openapi.json"];
 
 /// Removes a trailing slash and repeated leading slashes from an API path. `None` if it has neither.
 ///

@@ -39,6 +39,7 @@ mod liveness;
 mod opaque_data;
 mod output;
 mod paths;
+mod prompt;
 mod receiver;
 mod sdp;
 mod slot;
@@ -50,7 +51,7 @@ pub(crate) use config::RtcTemplate;
 pub use config::generate_certificate;
 use control::Control;
 pub(crate) use drive::Dirty;
-use drive::{Queued, receive};
+use drive::{Queued, holds_video, receive};
 use egress::Egress;
 use egress::stream::Stream;
 use ingress::Ingress;
@@ -98,6 +99,10 @@ pub(crate) struct Session {
     pub(crate) ufrag: Option<String>,
     /// Set by [`Effects`](crate::shard::effects::Effects).
     pub(crate) dirty: Dirty,
+    /// The number of video tracks that are being sent.
+    pub(crate) videos: usize,
+    /// When held video has to be sent.
+    pub(crate) held_until: Option<Instant>,
     /// When the worker's timer for this session fires.
     pub(crate) timer: Option<Instant>,
     pub(crate) publishing: PublishLimit,
@@ -172,6 +177,8 @@ impl Session {
             checks: Checks::default(),
             ufrag: None,
             dirty: Dirty::No,
+            videos: 0,
+            held_until: None,
             timer: None,
             publishing: PublishLimit::default(),
             broken: false,
@@ -224,6 +231,7 @@ impl Session {
             self.unsupported.clear();
             self.renew_slots(now, checked.slots);
             self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
+            self.prepare_prompt(sdp);
         }
         self.take_over_streams();
         // An m-line may become a slot later. Until then, str0m needs no stream for it.
@@ -366,6 +374,9 @@ impl Session {
         let csrc = slot::csrc(participant);
         if slot.kind == MediaKind::Video && self.opener.is_some() {
             self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
+            if holds_video(self.videos, &self.queued) && !rewritten.first_of_layer {
+                return Delivery::Held;
+            }
         } else if !self.egress.send(now, stream, rewritten, format, csrc, packet) {
             return Delivery::Dropped;
         }

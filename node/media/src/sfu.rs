@@ -51,7 +51,7 @@ pub enum SfuError {
 /// Why [`Sfu::poll_timeout`] asks to be called back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum WakeReason {
-    /// A session's timers: ICE, DTLS, RTCP and connection timeouts.
+    /// A session's timers: ICE, DTLS, RTCP, held video and connection timeouts.
     Session,
     /// A shard's timers: NACKs, keyframe retries, the linger time of unused relays, and speaker updates.
     Shard,
@@ -181,12 +181,14 @@ impl Sfu {
     /// Says when to call [`Self::handle_input`] with [`Input::Timeout`], and why. Call it after all outputs were taken.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<(Instant, WakeReason)> {
-        let (at, owner) = self.timers.next()?;
-        let reason = match owner {
-            TimerOwner::Session(_) => WakeReason::Session,
-            TimerOwner::Shard(_) => WakeReason::Shard,
-        };
-        Some((at, reason))
+        let timer = self.timers.next().map(|(at, owner)| match owner {
+            TimerOwner::Session(_) => (at, WakeReason::Session),
+            TimerOwner::Shard(_) => (at, WakeReason::Shard),
+        });
+        match self.effects.held.front() {
+            Some((until, _)) if timer.is_none_or(|(at, _)| *until < at) => Some((*until, WakeReason::Session)),
+            _ => timer,
+        }
     }
 
     /// Gauges and counters.
@@ -245,6 +247,11 @@ impl Sfu {
     }
 
     fn handle_timeout(&mut self) {
+        while let Some((until, key)) = self.effects.held.pop_front_if(|(until, _)| *until <= self.now) {
+            if let Some(session) = self.sessions.get_mut(key).filter(|session| session.held_until == Some(until)) {
+                self.effects.mark_sent(key, session);
+            }
+        }
         while let Some(owner) = self.timers.pop_due(self.now) {
             match owner {
                 TimerOwner::Session(key) => {

@@ -48,7 +48,7 @@ impl Ring {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::packet_cache::MIN_PACKETS;
+    use crate::packet_cache::MAX_PACKETS;
     use crate::testing::audio;
 
     #[test]
@@ -59,9 +59,9 @@ mod tests {
         assert!(ring.find(start, 5).is_none());
         ring.keep(start, &audio(5, 0, start));
         assert_eq!(ring.find(start, 5).map(|packet| packet.sequence), Some(5));
-        assert!(ring.find(start, 5 + MIN_PACKETS as u64).is_none());
+        assert!(ring.find(start, 5 + MAX_PACKETS as u64).is_none());
         assert!(ring.find(start + MAX_AGE + Duration::from_millis(1), 5).is_none());
-        ring.keep(start, &audio(5 + MIN_PACKETS as u64, 0, start));
+        ring.keep(start, &audio(5 + MAX_PACKETS as u64, 0, start));
         assert!(ring.find(start, 5).is_none());
     }
 }

@@ -10,7 +10,7 @@ use super::liveness::LivenessEvent;
 use super::sdp::formats::PayloadFormat;
 use super::{Session, SessionOutput, Slot};
 use crate::forwarder::Rewritten;
-use crate::io::{CloseReason, HostCandidate, Path};
+use crate::io::{CloseReason, HostCandidate, Path, Train};
 use crate::rtcp::receiver::sender_reports;
 use crate::rtp::Header;
 use crate::srtp::{Opened, Opener, keys};
@@ -22,6 +22,12 @@ const TIMEOUTS_PER_TURN: usize = 8;
 const MIN_TIMER_DELAY: Duration = Duration::from_millis(1);
 /// The capacity that the video queue keeps after a keyframe, in packets.
 const QUEUE_CAPACITY: usize = 16;
+
+/// A subscriber of this many videos gets small packets of different publishers every few milliseconds. They are held
+/// briefly and sent together (`adr/0016-held-video.md`).
+const MIN_VIDEOS_TO_HOLD: usize = 8;
+/// More held packets would save little, and a long burst could overflow a short queue on the client's path.
+const MAX_HELD_PACKETS: usize = 8;
 
 /// What the next flush of a session has to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,6 +141,7 @@ impl Session {
         if self.queued.is_empty() {
             return;
         }
+        self.held_until = None;
         for frame in self.queued.chunk_by(|one, next| one.slot == next.slot && !one.header.marker) {
             let Some(Slot { stream: Some(stream), forwarder, .. }) = self.slots.get_mut(frame[0].slot) else {
                 continue;
@@ -208,10 +215,12 @@ impl Session {
                         HostCandidate::Udp(transmit.source)
                     };
                     let path = Path { client: transmit.destination, host_candidate };
+                    let prompt = self.prompt_after(&transmit.contents);
                     outputs.push(SessionOutput::Transmit {
                         path,
                         train: self.protect_messages(now, transmit.contents.into()),
                     });
+                    outputs.extend(prompt.map(|check| SessionOutput::Transmit { path, train: Train::single(check) }));
                 }
                 Ok(Output::Event(event)) => self.handle_event(now, event, outputs),
                 Err(error) => {
@@ -239,6 +248,11 @@ impl Session {
             event => self.handle_channel_event(now, event, outputs),
         }
     }
+}
+
+/// Whether the queued video of a subscriber of so many `videos` waits for more. Any flush sends it.
+pub(super) const fn holds_video(videos: usize, queued: &[Queued]) -> bool {
+    videos >= MIN_VIDEOS_TO_HOLD && queued.len() < MAX_HELD_PACKETS
 }
 
 pub(super) fn receive(path: Path, contents: &[u8]) -> Option<Receive<'_>> {

@@ -34,6 +34,8 @@ pub(crate) enum SessionOutput {
 pub(crate) enum Delivery {
     /// The packet was sent.
     Sent,
+    /// The packet waits for others, so that they are sent together.
+    Held,
     /// The packet was sent, and the slot has switched to its layer.
     Switched,
     /// Not sent: the slot waits for a keyframe.

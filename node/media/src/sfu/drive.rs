@@ -31,7 +31,7 @@ impl Sfu {
         let with_priority = self.add_missing_priority(contents);
         let contents = with_priority.as_deref().unwrap_or(contents);
         let Some(key) = self.target(path, contents) else {
-            self.effects.stats.unknown_datagrams += 1;
+            self.effects.stats.unknown_datagrams += u64::from(!self.demux.is_response(path, contents));
             return;
         };
         let now = self.now;

@@ -1,6 +1,7 @@
 //! The effects of handled inputs: outputs, sessions to flush, and counters.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::time::{Duration, Instant};
 
 use plenary_model::{RoomId, SessionId};
 
@@ -12,12 +13,18 @@ use crate::session::{Dirty, Session, SessionKey};
 use crate::stats::{FrameCounts, Stats};
 use crate::tap::{TapId, TapPacket};
 
+/// How long held video waits for other packets to the same client.
+const HOLD: Duration = Duration::from_millis(10);
+
 /// Collects effects while inputs are handled; `poll_output` drains them.
 #[derive(Debug, Default)]
 pub(crate) struct Effects {
     pub(crate) outputs: VecDeque<Output>,
     /// The sessions that have unsent data, each listed once.
     pub(crate) dirty: VecDeque<SessionKey>,
+    /// The sessions that began to hold video, in the order of their deadlines. A session's own timer would cost more,
+    /// and audio usually takes the video along before the deadline.
+    pub(crate) held: VecDeque<(Instant, SessionKey)>,
     pub(crate) backlog: Backlog,
     pub(crate) stats: Stats,
     /// The rate limits for reliable messages to peers, and for messages to clients. Opaque packets have a
@@ -38,6 +45,13 @@ impl Effects {
         if session.dirty == Dirty::No {
             session.dirty = Dirty::Media;
             self.dirty.push_back(key);
+        }
+    }
+
+    /// Like [`Self::mark_sent`], but the flush can wait.
+    pub(crate) fn mark_held(&mut self, now: Instant, key: SessionKey, session: &mut Session) {
+        if session.held_until.is_none() {
+            self.held.push_back((*session.held_until.insert(now + HOLD), key));
         }
     }
 

@@ -67,7 +67,7 @@ impl Shard {
         backlog.unfinished_frames = if is_complete { 0 } else { layer.subscribers.len() };
         for (key, index) in &layer.subscribers {
             match deliver(context, of, *key, *index, packet) {
-                Delivery::Sent | Delivery::Dropped => {}
+                Delivery::Sent | Delivery::Held | Delivery::Dropped => {}
                 Delivery::Unsupported => unsupported.push(*key),
                 Delivery::Switched => switched.push((*key, *index)),
                 Delivery::NeedsKeyframe => needs_keyframe = true,
@@ -151,10 +151,14 @@ fn deliver(
     let Some(session) = context.sessions.get_mut(key) else { return Delivery::Dropped };
     let delivery = session.deliver(context.now, index, of, packet);
     match delivery {
-        Delivery::Sent | Delivery::Switched => {
+        Delivery::Sent | Delivery::Held | Delivery::Switched => {
             context.effects.stats.packets_forwarded += 1;
             context.effects.stats.payload_forwarded += packet.payload.len() as u64;
-            context.effects.mark_sent(key, session);
+            if delivery == Delivery::Held {
+                context.effects.mark_held(context.now, key, session);
+            } else {
+                context.effects.mark_sent(key, session);
+            }
         }
         Delivery::Unsupported => {
             let PublishedLayer { participant, layer: LayerId { track, .. } } = of;

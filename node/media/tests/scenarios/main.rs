@@ -18,6 +18,8 @@ mod encoders;
 #[cfg(test)]
 mod faults;
 #[cfg(test)]
+mod grid;
+#[cfg(test)]
 mod handover;
 #[cfg(test)]
 mod limits;

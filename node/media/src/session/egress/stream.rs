@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use plenary_codec::packet::Codec;
 use plenary_model::MediaKind;
 use str0m::Rtc;
-use str0m::media::Mid;
+use str0m::media::{Direction, Mid};
 use str0m::rtp::Extension;
 
 use super::header::{FixedHeader, Header, MAX_ONE_BYTE_ID};
@@ -15,14 +15,14 @@ use super::red_encoder::RedEncoder;
 use super::repair::Allowance;
 use super::retransmission::RetransmissionBuffer;
 use crate::forwarder::Rewritten;
-use crate::packet_cache::{Cached, PacketCache};
+use crate::packet_cache::{self, Cached, PacketCache};
 use crate::rtcp::ReportBlock;
 use crate::session::sdp::formats;
 use crate::session::sdp::formats::PayloadFormat;
 use crate::stats::StreamCounts;
 
-/// How long a packet can be retransmitted. No jitter buffer waits longer than this.
-const MAX_HISTORY_AGE: Duration = Duration::from_millis(1_500);
+/// How long a packet can be retransmitted.
+const MAX_HISTORY_AGE: Duration = packet_cache::SPAN;
 
 /// RFC 4588: the stream for retransmissions.
 #[derive(Debug, Clone, Copy)]
@@ -94,13 +94,18 @@ impl Stream {
         let media = rtc.media(mid)?;
         let (active, cname, taken) = (media.direction().is_sending(), media.cname().to_owned(), media.remote_pts());
         let id = |extension| media.remote_extmap().id_of(extension);
-        let extensions = Extensions {
+        let is_shared = media.direction() == Direction::SendRecv;
+        let mut extensions = Extensions {
             transport_sequence: id(Extension::TransportSequenceNumber),
             audio_level: id(Extension::AudioLevel).filter(|_| kind == MediaKind::Audio),
             mid: id(Extension::RtpMid),
         };
         let mut formats = formats::negotiated(rtc);
         formats.retain(|known| taken.iter().any(|pt| **pt == known.pt));
+        if is_shared && formats.iter().all(|format| format.rtx.is_none()) {
+            // The answer omits the extension where the client publishes without RTX. Its packets would count as lost.
+            extensions.transport_sequence = None;
+        }
         let (ssrc, rtx) = remove_str0m_stream(rtc, mid)?;
         let mut stream = known.unwrap_or_else(|| Self {
             ssrc,

@@ -1,7 +1,7 @@
 use str0m::crypto::dtls::SrtpProfile;
 
 use super::*;
-use crate::packet_cache::MIN_PACKETS;
+use crate::packet_cache::MAX_PACKETS;
 use crate::session::egress::outbox::Outbox;
 use crate::session::{RtcTemplate, generate_certificate};
 use crate::srtp::Sealer;
@@ -70,7 +70,7 @@ fn a_packet_that_is_gone_at_its_first_nack_needs_one_keyframe() {
     assert!(!slow.give_up_after_outage(later, 515), "it has not been sent");
     assert_eq!([3, 4].map(|sequence| slow.give_up_after_outage(later, sequence)), [true, false]);
 
-    let mut fast = stream(now, [3, 4, 3 + MIN_PACKETS as u64].into_iter());
+    let mut fast = stream(now, [3, 4, 3 + MAX_PACKETS as u64].into_iter());
     assert!(fast.give_up_after_outage(now, 3), "it was overwritten");
     assert!(!fast.request(now, 4, INTERVAL, 1));
 }
