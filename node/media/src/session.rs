@@ -372,9 +372,11 @@ impl Session {
             Forwarded::Drop(_) => return Delivery::Dropped,
         };
         let csrc = slot::csrc(participant);
-        if slot.kind == MediaKind::Video && self.opener.is_some() {
+        let is_video = slot.kind == MediaKind::Video;
+        // Audio takes held video along, and can then be the short last datagram of its train.
+        if (is_video || self.held_until.is_some()) && self.opener.is_some() {
             self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
-            if holds_video(self.videos, &self.queued) && !rewritten.first_of_layer {
+            if is_video && holds_video(self.videos, &self.queued) && !rewritten.first_of_layer {
                 return Delivery::Held;
             }
         } else if !self.egress.send(now, stream, rewritten, format, csrc, packet) {

@@ -38,7 +38,7 @@ pub(crate) enum Dirty {
     All,
 }
 
-/// A video packet that waits for the flush. A whole frame is then encrypted and sent while the client's keys and buffer
+/// A packet that waits for the flush, usually video. A whole frame is then encrypted and sent while the client's keys and buffer
 /// are in the CPU's cache, and the first subscriber does not wait for the last one's encryption.
 #[derive(Debug)]
 pub(super) struct Queued {
