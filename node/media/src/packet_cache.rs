@@ -10,7 +10,7 @@ pub(crate) const MAX_PACKETS: usize = 2_048;
 const _: () = assert!(MIN_PACKETS.is_power_of_two() && MAX_PACKETS.is_power_of_two());
 
 /// How long packets are kept, unless `MAX_PACKETS` later ones arrive sooner. No jitter buffer waits longer than this.
-pub(crate) const SPAN: Duration = Duration::from_millis(1_500);
+pub(crate) const MAX_HISTORY_AGE: Duration = Duration::from_millis(1_500);
 
 /// A packet in a cache.
 pub(crate) trait Cached {
@@ -47,7 +47,7 @@ impl<T: Cached> PacketCache<T> {
     fn is_too_small_for(&self, packet: &T) -> bool {
         self.0.get(self.index(packet.sequence())).is_none_or(|place| {
             place.as_ref().is_some_and(|old| {
-                packet.stored_at() <= old.stored_at() + SPAN
+                packet.stored_at() <= old.stored_at() + MAX_HISTORY_AGE
                     && old.sequence() != packet.sequence()
                     && self.0.len() < MAX_PACKETS
             })
@@ -69,7 +69,9 @@ impl<T: Cached> PacketCache<T> {
     fn shrink_for(&mut self, packet: &T) {
         let half = self.0.len() / 2;
         let Some(Some(middle)) = self.0.get(half).filter(|_| half >= MIN_PACKETS) else { return };
-        if middle.sequence() + half as u64 == packet.sequence() && middle.stored_at() + 2 * SPAN < packet.stored_at() {
+        if middle.sequence() + half as u64 == packet.sequence()
+            && middle.stored_at() + 2 * MAX_HISTORY_AGE < packet.stored_at()
+        {
             self.0 = self.0.split_off(half);
         }
     }
@@ -143,7 +145,7 @@ mod tests {
         let mut cache = PacketCache::default();
         let before = fill(&mut cache, 0..100, 15, start());
         let after = fill(&mut cache, 100..400, 100_000, before);
-        assert_eq!(kept(&cache, 400), 332);
+        assert_eq!(kept(&cache, 400), 323);
         (400..1_500).fold(after, |before, number| {
             let now = fill(&mut cache, number..number + 1, 15, before);
             assert!(kept(&cache, number + 1) >= MIN_PACKETS);

@@ -51,7 +51,7 @@ pub(crate) use config::RtcTemplate;
 pub use config::generate_certificate;
 use control::Control;
 pub(crate) use drive::Dirty;
-use drive::{Queued, holds_video, receive};
+use drive::{MAX_HELD_PACKETS, Queued, receive};
 use egress::Egress;
 use egress::stream::Stream;
 use ingress::Ingress;
@@ -99,8 +99,8 @@ pub(crate) struct Session {
     pub(crate) ufrag: Option<String>,
     /// Set by [`Effects`](crate::shard::effects::Effects).
     pub(crate) dirty: Dirty,
-    /// The number of video tracks that are being sent.
-    pub(crate) videos: usize,
+    /// Whether video waits for more packets. See [`Session::set_video_count`].
+    holds_video: bool,
     /// When held video has to be sent.
     pub(crate) held_until: Option<Instant>,
     /// When the worker's timer for this session fires.
@@ -177,7 +177,7 @@ impl Session {
             checks: Checks::default(),
             ufrag: None,
             dirty: Dirty::No,
-            videos: 0,
+            holds_video: false,
             held_until: None,
             timer: None,
             publishing: PublishLimit::default(),
@@ -376,7 +376,7 @@ impl Session {
         // Audio takes held video along, and can then be the short last datagram of its train.
         if (is_video || self.held_until.is_some()) && self.opener.is_some() {
             self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
-            if is_video && holds_video(self.videos, &self.queued) && !rewritten.first_of_layer {
+            if is_video && self.holds_video && self.queued.len() < MAX_HELD_PACKETS && !rewritten.first_of_layer {
                 return Delivery::Held;
             }
         } else if !self.egress.send(now, stream, rewritten, format, csrc, packet) {

@@ -3,6 +3,7 @@
 //! [`Sfu::handle_input`] forwards packets immediately: when it returns, a packet is in the queues of its subscribers.
 //! Sending happens in [`Sfu::poll_output`], which reconciles shards and then flushes one session at a time. A driver may
 //! therefore pass in a whole batch of datagrams before it drains the outputs, and each subscriber's packets leave together.
+//! Only the video of a large grid can wait longer, for its next audio packet or a timeout.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;

@@ -59,9 +59,11 @@ func sendVideo(track *lksdk.LocalTrack, wantsKeyframe *atomic.Bool) {
 	for range time.Tick(time.Second / time.Duration(*fps)) {
 		isKeyframe := wantsKeyframe.Swap(false) || frame == 0
 		timestamp := uint32(frame * videoClockRate / *fps)
+		// Real frames differ in size. Equal ones would let a server send those of several cameras with one GSO call.
+		partBytes := frameBytes / parts * (85 + rand.Intn(31)) / 100
 		for part := range parts {
 			header := rtp.Header{Version: 2, Marker: part == parts-1, SequenceNumber: sequence, Timestamp: timestamp}
-			payload := vp8Payload(frameBytes/parts, frame, part == 0, isKeyframe)
+			payload := vp8Payload(partBytes, frame, part == 0, isKeyframe)
 			video.stamp(payload)
 			// A failed write shows as a missing packet.
 			_ = track.WriteRTP(&rtp.Packet{Header: header, Payload: payload}, nil)

@@ -25,7 +25,7 @@ class Figure(NamedTuple):
 
 
 CPU_GOALS = dict.fromkeys(COST_WORKLOADS, Goal("0.4 of theirs", lambda theirs: 0.4 * theirs))
-MEMORY_GOALS = {"seminar": Goal("1,024", lambda _: 1024)}
+MEMORY_GOALS = {"seminar": Goal("976", lambda _: 976)}
 AUDIO_GOALS = {"seminar": Goal("theirs", lambda theirs: theirs)}
 CONNECT_GOALS = {"join": Goal("theirs + 30", lambda theirs: theirs + 30)}
 FIGURES = [

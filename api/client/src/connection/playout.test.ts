@@ -105,6 +105,18 @@ it.each([{ freezes: 1 }, { concealments: 4 }])('waits for a retransmission after
   }
   expect(play(29, { lost: 1 })).toEqual([130, 150, null, null]);
   expect(play(4, { lost: 1 })).toEqual([45, 45, null, null]);
+  play(0.5, { lost: 1, ...mishap });
+  expect(play(58, { lost: 1 })[0], 'after a relapse, for twice as long').toBeGreaterThanOrEqual(130);
+  expect(play(6, { lost: 1 })[0]).toBe(45);
+});
+
+it('ends the delay for an uplink although heavy loss goes on', () => {
+  const play = browser();
+  const link = { lost: 5, roundTripMs: 20 };
+  play(3, link);
+  play(0.25, { ...link, freezes: 1 });
+  expect(play(29, link)[0]).toBe(200);
+  expect(play(6, link)[0]).toBe(60);
 });
 
 it('remembers the freeze that began the loss, but no earlier one', () => {

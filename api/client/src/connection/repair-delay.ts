@@ -19,7 +19,10 @@ export const COPY_DELAY_MS = 45;
  * buffer. One freeze alone does not fill it. Loss beyond `MAX_SAMPLE_LOSS` counts too, because it soon freezes video.
  */
 const LATENESS_MS = { full: 120, leak: 2, perFreeze: 80, perExcessPacket: 15 };
-/** How long the buffer waits for retransmissions after the bucket was full, if the loss goes on. */
+/**
+ * How long the buffer waits for retransmissions after the bucket was full, if the loss goes on. Waiting removes the
+ * lateness that shows its need, so each later wait in the same lossy period is twice as long.
+ */
 const WAIT_SAMPLES = 120;
 /** A frame that is this late is a freeze. */
 const FREEZE_MS = 150;
@@ -56,6 +59,8 @@ export class RepairDelay {
   #hold = 0;
   #latenessMs = 0;
   #wait = 0;
+  #nextWait = WAIT_SAMPLES;
+  #uplinkWait = 0;
   #wasSilent = false;
   #ignoredSamples = 0;
 
@@ -74,10 +79,14 @@ export class RepairDelay {
       if (wasTooShort && this.#minMs < maxMs) this.#minMs = Math.min(this.#minMs + stepMs, maxMs);
     }
     // Lateness counts from the first gap on, so that the freeze that begins a lossy period need not be repeated.
-    if (this.#hold <= 0 && this.#loss < MIN_HELD_LOSS) this.#latenessMs = this.#wait = 0;
-    else if (!isOutage) this.#updateLateness(sample, roundTripMs);
+    if (this.#hold <= 0 && this.#loss < MIN_HELD_LOSS) {
+      this.#latenessMs = this.#wait = 0;
+      this.#nextWait = WAIT_SAMPLES;
+    } else if (!isOutage) this.#updateLateness(sample, roundTripMs);
     const waits = this.#wait-- > 0;
-    if (!waits) this.#minMs = MIN_DELAY_MS;
+    if (this.#wait === 0) this.#nextWait *= 2;
+    // Heavy loss renews the wait, but is no reason to keep the delay for an uplink.
+    if (this.#uplinkWait-- === 0 || !waits) this.#minMs = MIN_DELAY_MS;
     const needed = waits ? clamp(roundTripMs + DETECTION_MS, this.#minMs, MAX_DELAY_MS) : COPY_DELAY_MS;
     this.ms = clamp(this.#hold > 0 ? needed : 0, this.ms - STEP_MS.down, this.ms + STEP_MS.up);
   }
@@ -90,8 +99,8 @@ export class RepairDelay {
     const repairMs = roundTripMs + DETECTION_MS;
     // Even a second retransmission on our own link would have been in time, so the loss is probably the publisher's.
     const isUplink = freezes > 0 && repairMs + roundTripMs < FREEZE_MS;
-    if (isUplink) this.#minMs = UPLINK_DELAY_MS;
+    if (isUplink) [this.#minMs, this.#uplinkWait] = [UPLINK_DELAY_MS, this.#nextWait];
     // On a long path, every retransmission would be a freeze.
-    if (isUplink || repairMs > FREEZE_MS || this.#latenessMs === full) this.#wait = WAIT_SAMPLES;
+    if (isUplink || repairMs > FREEZE_MS || this.#latenessMs === full) this.#wait = this.#nextWait;
   }
 }

@@ -27,7 +27,7 @@ const QUEUE_CAPACITY: usize = 16;
 /// briefly and sent together (`adr/0016-held-video.md`).
 const MIN_VIDEOS_TO_HOLD: usize = 8;
 /// More held packets would save little, and a long burst could overflow a short queue on the client's path.
-const MAX_HELD_PACKETS: usize = 8;
+pub(super) const MAX_HELD_PACKETS: usize = 8;
 
 /// What the next flush of a session has to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,6 +135,12 @@ impl Session {
             LivenessEvent::Closed(reason) => SessionOutput::Closed(reason),
         }));
         self.poll_timeout()
+    }
+
+    /// Decides whether video is held, from the number of videos that are sent. Held video would be in the way of audio on
+    /// a congested path, and on an overloaded worker.
+    pub(crate) fn set_video_count(&mut self, now: Instant, count: usize, is_overloaded: bool) {
+        self.holds_video = count >= MIN_VIDEOS_TO_HOLD && !is_overloaded && !self.egress.is_congested(now);
     }
 
     fn send_queued(&mut self, now: Instant) {
@@ -248,11 +254,6 @@ impl Session {
             event => self.handle_channel_event(now, event, outputs),
         }
     }
-}
-
-/// Whether the queued video of a subscriber of so many `videos` waits for more. Any flush sends it.
-pub(super) const fn holds_video(videos: usize, queued: &[Queued]) -> bool {
-    videos >= MIN_VIDEOS_TO_HOLD && queued.len() < MAX_HELD_PACKETS
 }
 
 pub(super) fn receive(path: Path, contents: &[u8]) -> Option<Receive<'_>> {

@@ -96,9 +96,14 @@ impl Egress {
         }
     }
 
+    /// See [`Estimator::is_congested`].
+    pub(super) fn is_congested(&self, now: Instant) -> bool {
+        self.out.estimator.is_congested(now)
+    }
+
     /// The packet loss that copies can repair: none while the path is congested.
     pub(super) fn repairable_loss(&self, now: Instant) -> f64 {
-        if self.out.estimator.is_congested(now) { 0.0 } else { self.out.estimator.inherent_loss() }
+        if self.is_congested(now) { 0.0 } else { self.out.estimator.inherent_loss() }
     }
 
     /// The statistics of the network path to the client.

@@ -211,7 +211,7 @@ impl Shard {
         }
         let budgets = slot_indices.iter().zip(budgets).map(|((_, track), (layer, bits))| (*track, layer, bits));
         session.budgets = budgets.collect();
-        session.videos = selections.iter().flatten().count();
+        session.set_video_count(context.now, selections.iter().flatten().count(), context.shedding != Level::NONE);
         let mut paused = Vec::new();
         let reductions = subscriptions.iter().map(|subscription| subscription.is_reduced);
         for (((index, track), selection), is_reduced) in slot_indices.into_iter().zip(selections).zip(reductions) {

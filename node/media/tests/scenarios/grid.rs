@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plenary_media::io::{Interest, VideoInterest};
+use plenary_media::io::{Input, Interest, VideoInterest};
 
 use crate::common::{Link, Tag, World, ms, secs};
 
@@ -87,8 +87,24 @@ fn a_grid_shrinks_to_fit_a_narrow_path() {
 }
 
 #[test]
+fn an_overloaded_worker_holds_no_video() {
+    let mut world = seminar(false);
+    let now = world.now;
+    world.sfu_mut(0).handle_input(now, Input::ScaleVideo { percent: 95, is_urgent: false }).unwrap();
+    world.run(ms(300));
+    [GRID, STRIP].into_iter().for_each(|tag| world.client(tag).received.clear());
+    world.run(secs(2));
+    assert!(world.sfu(0).sheds_video() && cameras(&mut world) >= 8);
+    assert_eq!(waits(&mut world, false).into_iter().max(), Some(Duration::ZERO));
+}
+
+#[test]
 fn a_subscriber_can_leave_while_its_video_is_held() {
     let mut world = seminar(false);
+    world.run_until(secs(1), |world| {
+        let Some(last) = world.client(STRIP).received.last().copied() else { return false };
+        world.client(GRID).from(last.from, false).iter().all(|packet| packet.number < last.number)
+    });
     world.leave(GRID);
     world.run(secs(1));
     assert_eq!(world.sfu(0).stats().faults, 0);

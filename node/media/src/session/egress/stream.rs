@@ -15,14 +15,11 @@ use super::red_encoder::RedEncoder;
 use super::repair::Allowance;
 use super::retransmission::RetransmissionBuffer;
 use crate::forwarder::Rewritten;
-use crate::packet_cache::{self, Cached, PacketCache};
+use crate::packet_cache::{Cached, MAX_HISTORY_AGE, PacketCache};
 use crate::rtcp::ReportBlock;
 use crate::session::sdp::formats;
 use crate::session::sdp::formats::PayloadFormat;
 use crate::stats::StreamCounts;
-
-/// How long a packet can be retransmitted.
-const MAX_HISTORY_AGE: Duration = packet_cache::SPAN;
 
 /// RFC 4588: the stream for retransmissions.
 #[derive(Debug, Clone, Copy)]
@@ -232,8 +229,10 @@ impl Stream {
     /// Gives up all sent packets if this one is gone by the time of its first NACK. The later ones can't be decoded
     /// without it, and would only delay the keyframe. Returns whether that keyframe has to be requested.
     pub(super) fn give_up_after_outage(&mut self, now: Instant, sequence: u16) -> bool {
-        let Some(kept) = self.history.candidate(sequence.into()) else { return false };
-        // A newer packet may have taken the place. An older one means that the packet has not been forwarded yet.
+        // A newer packet may have taken the place. An older one means that the packet has not been forwarded yet. If the
+        // place is empty because the history has grown, the oldest packet tells the same.
+        let oldest = || self.history.packets().min_by_key(|sent| sent.header.sequence);
+        let Some(kept) = self.history.candidate(sequence.into()).or_else(oldest) else { return false };
         let ahead = kept.header.sequence.wrapping_sub(sequence.into()) & 0xffff;
         let is_gone = match ahead {
             0 => now.saturating_duration_since(kept.at) > MAX_HISTORY_AGE,

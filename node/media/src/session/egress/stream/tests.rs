@@ -73,6 +73,14 @@ fn a_packet_that_is_gone_at_its_first_nack_needs_one_keyframe() {
     let mut fast = stream(now, [3, 4, 3 + MAX_PACKETS as u64].into_iter());
     assert!(fast.give_up_after_outage(now, 3), "it was overwritten");
     assert!(!fast.request(now, 4, INTERVAL, 1));
+
+    let mut grown = stream(now, 0..1);
+    let first = grown.find(now, 0).unwrap().clone();
+    for sequence in 1..=40 {
+        grown.record(Sent { header: Rewritten { sequence, ..first.header }, at: later, ..first.clone() }, false);
+    }
+    assert!(!grown.give_up_after_outage(later, 41), "it has not been sent");
+    assert!(grown.give_up_after_outage(later, 0), "it was overwritten before the history grew");
 }
 
 #[test]
