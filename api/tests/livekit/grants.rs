@@ -285,3 +285,13 @@ async fn attributes_in_the_request_need_the_grant() {
     assert_eq!(connect(&server, &with_metadata("x".repeat(17_000)), &token(true)).await.err(), Some(413));
     assert_eq!(connect(&server, "/rtc?attributes=nonsense", &token(true)).await.err(), Some(400));
 }
+
+#[tokio::test]
+async fn the_request_to_connect_gives_no_consent() {
+    let server = LiveServer::new().await;
+    let token = Application::of(&server, "campus").await.token("ada", "lab", &json!({"canUpdateOwnMetadata": true}));
+    let asked = json!({"plenary.recording_consent": "true", "plenary.streaming_consent": "true", "seat": "7"});
+    let path = format!("/rtc?attributes={}", URL_SAFE.encode(asked.to_string()));
+    let own = connect(&server, &path, &token).await.unwrap().joined().await.participant.unwrap();
+    assert_eq!(json!(own.attributes), json!({"seat": "7"}));
+}

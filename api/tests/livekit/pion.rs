@@ -1,15 +1,16 @@
 //! A client that follows the steps of Pion, on which LiveKit's Go SDK is built. It publishes on any m-line without a sender.
 
 use livekit_protocol::participant_info::State;
-use livekit_protocol::{AddTrackRequest, SessionDescription, SubscriptionError, UpdateSubscription};
+use livekit_protocol::{AddTrackRequest, JoinRequest, SessionDescription, SubscriptionError, UpdateSubscription};
 use plenary_api::ports::media::{MediaCommand, MediaEvent};
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ControlRequest, Source};
+use prost::Message as _;
 use serde_json::json;
 
 use super::connection::{camera, inject, microphone, publish, take_commands};
 use super::grants::session_of;
-use super::{Application, Client, Request, Response, connect};
+use super::{Application, Client, Request, Response, connect, with_request};
 use crate::support::socket::LiveServer;
 
 /// An offer as the media worker gets it, and the answer to it.
@@ -143,6 +144,42 @@ async fn two_tracks_with_the_same_id_and_name_are_both_published() {
         ada.send(Request::AddTrack(microphone())).await;
         assert_eq!(negotiate(&server, &mut ada, &lines[..count]).await.tracks.len(), count);
     }
+}
+
+#[tokio::test]
+async fn two_tracks_with_the_same_id_in_a_join_request_are_both_published() {
+    let server = LiveServer::new().await;
+    let token = Application::of(&server, "campus").await.token("ada", "lab", &json!({}));
+    let request = JoinRequest { add_track_requests: vec![microphone(); 2], ..Default::default() }.encode_to_vec();
+    let mut ada = connect(&server, &with_request("/rtc", &request), &token).await.unwrap();
+    ada.joined().await;
+    let lines = [1, 2].map(|ssrc| sending("audio", "microphone", ssrc));
+    assert_eq!(negotiate(&server, &mut ada, &lines).await.tracks.len(), 2);
+}
+
+#[tokio::test]
+async fn an_unknown_track_does_not_take_the_publication_that_another_m_line_names() {
+    let server = LiveServer::new().await;
+    let mut ada = join(&Application::of(&server, "campus").await, "/rtc").await;
+    publish(&mut ada, camera(&["vp8"])).await;
+    let lines = [sending("video", "screen", 1), sending("video", "camera", 2)];
+    assert_eq!(negotiate(&server, &mut ada, &lines).await.tracks, [("1".to_owned(), Source::Camera)]);
+}
+
+#[tokio::test]
+async fn a_replacement_keeps_waiting_when_another_track_is_offered() {
+    let server = LiveServer::new().await;
+    let mut ada = join(&Application::of(&server, "campus").await, "/rtc").await;
+    publish(&mut ada, microphone()).await;
+    let mut lines = [sending("audio", "microphone", 1), sending("video", "camera", 2)];
+    negotiate(&server, &mut ada, &lines[..1]).await;
+
+    ada.send(Request::AddTrack(AddTrackRequest { cid: "headset".to_owned(), ..microphone() })).await;
+    ada.send(Request::AddTrack(camera(&["vp8"]))).await;
+    assert_eq!(negotiate(&server, &mut ada, &lines).await.tracks.len(), 2);
+    lines[0] = sending("audio", "headset", 3);
+    let tracks = negotiate(&server, &mut ada, &lines).await.tracks;
+    assert_eq!(tracks, [("1".to_owned(), Source::Camera), ("0".to_owned(), Source::Microphone)]);
 }
 
 #[tokio::test]

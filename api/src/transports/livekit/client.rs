@@ -329,10 +329,9 @@ impl Client {
             ..JoinResponse::default()
         }));
         self.tell_quality_of_all();
-        for request in std::mem::take(&mut self.entry.tracks) {
-            self.add_track(request);
-            self.add_tracks().await;
-        }
+        // These tracks replace no others, so they don't wait.
+        self.deferred.extend(self.entry.tracks.drain(..).map(|request| (request, Instant::now())));
+        self.add_tracks().await;
         match self.entry.offer.take() {
             Some(offer) => self.handle_offer(offer).await,
             None => Ok(()),

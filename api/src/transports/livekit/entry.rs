@@ -18,7 +18,7 @@ use prost::Message;
 
 use super::access::{Access, Credentials, parameter};
 use super::admission::{self, admit, open_room};
-use super::client::{self, End, Entry, Sdk};
+use super::client::{self, CONSENT, End, Entry, STREAMING_CONSENT, Sdk};
 use super::protobuf;
 use super::resume::{self, Resumable};
 use super::socket::{Socket, refuse};
@@ -130,7 +130,9 @@ fn add_to_claims(claims: &mut Claims, metadata: String, attributes: HashMap<Stri
     if !metadata.is_empty() {
         claims.metadata = metadata;
     }
-    claims.attributes.extend(attributes.into_iter().filter(|(_, value)| !value.is_empty()));
+    // The Go SDK repeats its attributes with every join, which would bring back consent that has been withdrawn.
+    let is_consent = |name: &str| [CONSENT, STREAMING_CONSENT].contains(&name);
+    claims.attributes.extend(attributes.into_iter().filter(|(name, value)| !value.is_empty() && !is_consent(name)));
 }
 
 fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {

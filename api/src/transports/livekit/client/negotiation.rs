@@ -205,25 +205,30 @@ impl Client {
     /// Ends the publications that an offer does not send any more, and frees the m-lines on which it sends new tracks:
     /// Pion reuses them. Returns whether a publication has ended.
     async fn free_lines(&mut self, offer: &Description) -> bool {
-        let (published, mut has_new_track) = (self.publications.len(), false);
+        let (published, now, mut names_deferred) = (self.publications.len(), Instant::now(), false);
         for section in offer.sections() {
-            let is_named = |cid: &str| Some(cid) == section.track_id();
-            let is_here = |one: &Publication| one.mid.as_deref() == Some(section.mid());
-            let is_announced = self.deferred.iter().any(|(request, _)| is_named(&request.cid))
-                || self.publications.iter().any(|one| one.mid.is_none() && is_named(&one.cid));
+            let (mid, track_id, ssrc, sends) = (section.mid(), section.track_id(), section.ssrc(), section.sends());
+            let is_named = |cid: &str| Some(cid) == track_id;
+            let is_here = |one: &Publication| one.mid.as_deref() == Some(mid);
+            let is_deferred = self.deferred.iter().any(|(request, _)| is_named(&request.cid));
+            let is_announced =
+                is_deferred || self.publications.iter().any(|one| one.mid.is_none() && is_named(&one.cid));
             // Applications may give several tracks the same id.
-            let continues = |one: &Publication| is_here(one) && is_named(&one.cid) && one.ssrc == section.ssrc();
-            let is_new = section.sends() && is_announced && !self.publications.iter().any(continues);
-            self.publications.retain(|one| !is_here(one) || section.sends() && !is_new);
+            let continues = |one: &Publication| is_here(one) && is_named(&one.cid) && one.ssrc == ssrc;
+            let is_new = sends && is_announced && !self.publications.iter().any(continues);
+            self.publications.retain(|one| !is_here(one) || sends && !is_new);
             if is_new {
-                self.negotiation.published.remove(section.mid());
-                has_new_track = true;
+                self.negotiation.published.remove(mid);
+                // The Go SDK offers a track before its request is answered, and only once.
+                let named = self.deferred.iter_mut().filter(|(request, _)| is_named(&request.cid));
+                named.for_each(|(_, until)| *until = now);
+                names_deferred |= is_deferred;
             }
         }
         let has_ended = self.publications.len() < published;
-        if has_new_track {
-            // The Go SDK offers a track before its request is answered, and only once.
-            self.deferred.iter_mut().for_each(|(_, until)| *until = Instant::now());
+        if names_deferred {
+            // The other requests keep waiting for the tracks that they replace.
+            self.deferred.make_contiguous().sort_by_key(|(_, until)| *until);
             self.add_tracks().await;
         }
         has_ended
@@ -248,16 +253,20 @@ impl Client {
         // The phone SDKs recycle the m-line of an ended video with a new mid.
         let mids: BTreeSet<&str> = description.sections().map(Section::mid).collect();
         negotiation.published.retain(|mid| mids.contains(mid.as_str()));
+        let sending = description.sections().filter(|section| section.sends());
+        let sent_ids: BTreeSet<String> = sending.filter_map(Section::track_id).map(str::to_owned).collect();
         let sdp = description.rewrite(|section| {
             let (mid, Some(kind)) = (section.mid().to_owned(), section.kind()) else { return };
             lines += 1;
             section.remove_received_layers();
             // A track can be unpublished before its first offer. Its m-line then only names it.
             if (section.sends() || section.track_id().is_some()) && negotiation.published.insert(mid.clone()) {
-                // Firefox does not put the track's id into its offer, but adds its tracks in order.
                 let new = publications.iter_mut().filter(|one| one.mid.is_none() && one.source.kind() == kind);
-                let is_named = |one: &Publication| Some(one.cid.as_str()) == section.track_id();
-                let found = new.filter(|one| section.sends() || is_named(one)).min_by_key(|one| !is_named(one));
+                let (track_id, sends) = (section.track_id(), section.sends());
+                let is_named = |one: &Publication| Some(one.cid.as_str()) == track_id;
+                // Firefox does not put the track's id into its offer, but adds its tracks in order.
+                let fits = |one: &Publication| is_named(one) || sends && !sent_ids.contains(&one.cid);
+                let found = new.filter(|one| fits(one)).min_by_key(|one| !is_named(one));
                 found.into_iter().for_each(|one| (one.mid, one.ssrc) = (Some(mid.clone()), section.ssrc()));
             }
             publications.retain(|one| one.mid.as_ref() != Some(&mid) || section.sends());

@@ -180,6 +180,7 @@ impl Client {
     /// Answers the requests to publish. A track that replaces another one can be announced before the offer that ends
     /// the old one, so it waits for that offer.
     pub(super) async fn add_tracks(&mut self) {
+        let mut added = Vec::new();
         loop {
             let (publications, is_full) = (&self.publications, self.deferred.len() > MAX_DEFERRED);
             let is_ready = |(request, until): &mut (AddTrackRequest, Instant)| {
@@ -189,8 +190,13 @@ impl Client {
                 };
                 is_full || *until <= Instant::now() || !publications.iter().any(is_alike)
             };
-            let Some((request, _)) = self.deferred.pop_front_if(is_ready) else { return };
-            let response = match self.publish(&request).await {
+            let Some((request, _)) = self.deferred.pop_front_if(is_ready) else { break };
+            added.push((self.add_publication(&request), request));
+        }
+        let has_changed = added.iter().any(|(outcome, _)| outcome.is_ok());
+        let failure = if has_changed { self.store_publications().await.err() } else { None };
+        for (outcome, request) in added {
+            let response = match outcome.and_then(|info| self.keep_if_stored(info, failure.as_ref())) {
                 Ok(track) => Response::TrackPublished(TrackPublishedResponse { cid: request.cid, track: Some(track) }),
                 Err((reason, message)) => {
                     // Today's SDKs ignore this response and report a timeout, so developers need the log.
@@ -208,7 +214,7 @@ impl Client {
         }
     }
 
-    async fn publish(&mut self, request: &AddTrackRequest) -> Result<TrackInfo, (Reason, String)> {
+    fn add_publication(&mut self, request: &AddTrackRequest) -> Result<TrackInfo, (Reason, String)> {
         let first = first_source(request).filter(|_| may_publish(&self.roster.permissions(), request.source()));
         let first = first.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
         let version = self.app.directory().read_local().cluster_version();
@@ -236,15 +242,19 @@ impl Client {
             announced_at: Instant::now(),
             layers: None,
         });
-        let stored = self.store_publications().await;
+        Ok(info)
+    }
+
+    /// Takes a new publication back unless the directory has it.
+    fn keep_if_stored(&mut self, info: TrackInfo, failure: Option<&Problem>) -> Result<TrackInfo, (Reason, String)> {
         let state = self.app.directory().read_local();
         // The directory drops a screen that attendees may not share.
         if self.record(&state).is_some_and(|record| view::tracks(record).any(|(_, track)| track.sid == info.sid)) {
             return Ok(info);
         }
-        self.publications.pop();
+        self.publications.retain(|one| one.info.sid != info.sid);
         let withheld = || "a host does not allow you to publish this track".to_owned();
-        Err((Reason::NotAllowed, stored.map_or_else(|problem| problem.message, |()| withheld())))
+        Err((Reason::NotAllowed, failure.map_or_else(withheld, |problem| problem.message.clone())))
     }
 
     pub(super) async fn store_publications(&mut self) -> Result<(), Problem> {
