@@ -102,7 +102,8 @@ async fn an_overloaded_worker_is_named_with_who_is_on_it() -> Result<()> {
     let cluster = Cluster::start_with(1, 2, "hard_limit = 1\n[storage]\narchive_seconds = 1\n").await?;
     let meeting = cluster.create_live_meeting().await?;
     // Only one person joins, because even their idle session can fill the node for good.
-    let video = Video { bitrate: 8_000_000, ..Video::default() };
+    // The load counts in whole percent, and a fast core needs this bitrate to stay above one.
+    let video = Video { bitrate: 24_000_000, frame_rate: 60, ..Video::default() };
     let ada = join(Options { video, ..cluster.participant_options(1, &meeting, "Ada") }).await?;
     ada.publish([SourceName::Microphone, SourceName::Camera]).await;
     let (host, path) = (cluster.host(1)?, format!("/api/meeting/{}", meeting.id));

@@ -92,7 +92,7 @@ class Application:
 
         def send() -> str:
             status = WebSocket(self.port, f"{self.path}&join_request={wrapped}").status
-            if status not in (101, 400):
+            if status not in (101, 400, 413):
                 raise Unclear(status)
             return ANSWERED if status == 101 else str(status)
 
