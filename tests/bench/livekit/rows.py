@@ -72,7 +72,7 @@ class Comparison:
         return fields if index is None else [pair[index] for pair in fields]
 
     def medians(self, workload: str, field: str, index: int | None = None) -> tuple[float, float] | None:
-        """Plenary's median and that of LiveKit's better setting, if all have results. Lower is better in every field."""
+        """Plenary's median and that of LiveKit's better setting, if all have results. Lower is always better."""
         ours, *settings = (self.values(workload, server, field, index) for server in SERVERS)
         theirs = [median(values) for values in settings if values]
         return (median(ours), min(theirs)) if ours and len(theirs) == len(settings) else None
