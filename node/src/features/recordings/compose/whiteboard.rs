@@ -28,8 +28,9 @@ pub(super) const PICTURES: &str = "whiteboard";
 pub(super) const PICTURES_PER_SECOND: u32 = 2;
 
 /// A picture stays in the video for at least this multiple of the CPU time that drawing it took. A crowded whiteboard
-/// is therefore updated less often, and does not hold up the node's other composites.
-const REST_FACTOR: u32 = 4;
+/// is therefore updated less often, and does not hold up the node's other composites. Tests get every picture, since
+/// their result must not depend on the speed of the machine.
+const REST_FACTOR: u32 = if cfg!(test) { 0 } else { 4 };
 
 /// The pictures of one whiteboard, in the order of time.
 pub(super) struct Pictures(Arc<Mutex<Renderer>>);
