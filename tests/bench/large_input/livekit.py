@@ -29,6 +29,8 @@ REQUESTS = {
     "sync_state": (12, 9),
     "update_metadata": (15, 3),
 }
+# A participant's metadata and attributes have a size limit of their own.
+LIMITED_JOIN_FIELDS = (3, 4)
 # The calls of the server API, with their number of fields.
 CALLS = {
     "RoomService/CreateRoom": 15,
@@ -92,7 +94,7 @@ class Application:
 
         def send() -> str:
             status = WebSocket(self.port, f"{self.path}&join_request={wrapped}").status
-            if status not in (101, 400, 413):
+            if status not in (101, 400) and not (status == 413 and message[0] >> 3 in LIMITED_JOIN_FIELDS):
                 raise Unclear(status)
             return ANSWERED if status == 101 else str(status)
 
