@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"runtime"
+	"runtime/debug"
 	"sync"
 	"time"
 
@@ -42,6 +44,9 @@ func main() {
 	joinAll()
 	joinCPU := server.cpuSeconds() - idleCPU
 	time.Sleep(time.Duration(*settle) * time.Second)
+	// A garbage collection holds the clients' core for over 100 ms, which would decide the p99 of the delays.
+	debug.SetGCPercent(-1)
+	runtime.GC()
 
 	serverBefore, clientsBefore := server.cpuSeconds(), clients.cpuSeconds()
 	isMeasuring.Store(true)

@@ -145,7 +145,7 @@ def measure(workload: str, server: str, binary: Path) -> Row:
     with start(server, binary, logs / f"{workload}-{server}.log") as (pid, key, secret), load_log.open("w") as file:
         flags = {"url": f"ws://{HTTP}", "pid": pid, **WORKLOADS[workload].flags}
         command = [*AMONG_CLIENTS, *on_core(1), str(LOAD), *(f"-{name}={value}" for name, value in flags.items())]
-        # The clients' garbage collection adds to the delays, so GOGC makes it rarer. The server keeps its default.
+        # The clients' garbage collection slows their joins, so GOGC makes it rarer. The server keeps its default.
         environment = os.environ | {"LIVEKIT_API_KEY": key, "LIVEKIT_API_SECRET": secret, "GOGC": "400"}
         try:
             row: Row = json.loads(
