@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { eventually } from './lib/browser.mjs';
+import { eventually, leave } from './lib/browser.mjs';
 import { interrupt, startCall } from './lib/interruption.mjs';
 import { useCluster } from './lib/stage.mjs';
 
@@ -26,6 +26,8 @@ test('everyone hears and sees everyone again after their node was killed', { tim
     t.diagnostic(`page ${index + 1}${index === 0 ? ', with a warm standby' : ''}: nothing to hear for ${Math.round(audio)} ms, nothing to see for ${Math.round(video)} ms`);
     assert.ok(audio > 0 && audio < MOST_MS && video < MOST_MS, JSON.stringify({ audio, video }));
   }
+  // The node keeps the place of a page that is only closed, and the next test would count it.
+  for (const page of pages) await leave(page);
   await Promise.all(pages.map((page) => page.context().close()));
   await shared.cluster.start(home.number);
   await shared.cluster.untilReady(home.number);
