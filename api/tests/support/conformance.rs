@@ -86,6 +86,10 @@ pub(super) async fn validated(method: Method, path: String, response: Response) 
 
 /// Fails if the status, the media type or the body is not as documented. For unknown paths, only errors are checked.
 fn check(document: &Value, method: &Method, path: &str, response: &Parts, body: &[u8]) {
+    // This is not the REST API below a prefix.
+    if path.starts_with("/bigbluebutton/") {
+        return;
+    }
     // The site can be below a path prefix.
     let (path, status) = (&path[path.find("/api/").unwrap_or(0)..], response.status);
     let problem = json!({"content": {"application/json": {"schema": {"$ref": "#/components/schemas/Problem"}}}});

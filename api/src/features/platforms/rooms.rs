@@ -1,0 +1,73 @@
+//! Opens and finds an application's rooms by name.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use plenary_directory::model::{Features, FileId, MeetingId, Permission, RecordingAccess, RoomId};
+use plenary_directory::state::{Command, NewMeeting, PlatformCommand, RoomSettings, State};
+use plenary_input::text;
+use uuid::Uuid;
+
+use crate::app::App;
+use crate::features::integrations::Integration;
+use crate::features::meetings::draft::MAX_PARTICIPANTS;
+use crate::http::problem::Problem;
+
+/// Longer titles are cut to this many characters, since the person who joins can't correct them.
+const TITLE_LENGTH: usize = 200;
+
+/// The running meeting of a room.
+pub(crate) fn running(state: &State, integration: &Integration, name: &str) -> Option<MeetingId> {
+    state.open_room(&integration.key.tenant, &integration.key.user, name)
+}
+
+/// All meetings of a room, including ended and archived ones, oldest first.
+pub(crate) fn meetings(state: &State, integration: &Integration, name: &str) -> std::vec::IntoIter<MeetingId> {
+    state.room_meetings(&integration.key.tenant, &integration.key.user, Some(name)).into_iter()
+}
+
+/// The running meeting of a room, which is created with the default settings if there is none.
+pub(crate) async fn open(app: &App, integration: &Integration, name: &str, title: &str) -> Result<MeetingId, Problem> {
+    if let Some(meeting) = running(&*app.directory().read_linearizable().await?, integration, name) {
+        return Ok(meeting);
+    }
+    Opening::new(app, integration, title).propose(app, integration, name).await
+}
+
+/// The settings with which a room is opened.
+pub(crate) struct Opening {
+    pub(crate) meeting: NewMeeting,
+    pub(crate) settings: RoomSettings,
+    pub(crate) metadata: BTreeMap<String, String>,
+    pub(crate) documents: Vec<(FileId, String)>,
+}
+
+impl Opening {
+    /// The defaults, within those of the tenant's policy. A looser setting may be rejected.
+    pub(crate) fn new(app: &App, Integration { key, .. }: &Integration, title: &str) -> Self {
+        let (id, room) = (MeetingId::from_uuid(app.codes.unused_id()), RoomId::from_uuid(Uuid::now_v7()));
+        let title = text::line(if text::is_blank(title) { "Meeting" } else { title });
+        let title: String = title.chars().filter(|letter| !letter.is_control()).take(TITLE_LENGTH).collect();
+        let meeting = NewMeeting {
+            max_participants: MAX_PARTICIPANTS,
+            features: Features { breakout_rooms_enabled: true, ..Features::default() },
+            // The platform vouches for the names.
+            denied: [Permission::Rename].into(),
+            recording_access: RecordingAccess::Play,
+            ..NewMeeting::new(id, room, key.tenant.clone(), key.user.clone(), title)
+        };
+        let meeting = app.directory().read_local().with_meeting_defaults(meeting);
+        Self { meeting, settings: RoomSettings::default(), metadata: BTreeMap::new(), documents: Vec::new() }
+    }
+
+    /// Returns the room's running meeting. That is another one if a concurrent request has opened the room first.
+    pub(crate) async fn propose(self, app: &App, integration: &Integration, name: &str) -> Result<MeetingId, Problem> {
+        let Self { meeting, settings, metadata, documents } = self;
+        let (id, meeting, settings) = (meeting.id, Arc::new(meeting), Arc::new(settings));
+        let command = PlatformCommand::Open { room: name.to_owned(), meeting, settings, metadata, documents };
+        match integration.propose(app, id, Command::Platform(command)).await {
+            Ok(_) => Ok(id),
+            Err(problem) => running(&*app.directory().read_linearizable().await?, integration, name).ok_or(problem),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! BigBlueButton's API (<https://docs.bigbluebutton.org/development/api>), for the clients that learning platforms have
+//! built in. It translates calls into the rooms of `features::platforms` and the links of `features::integrations`.
+//!
+//! Every call reads the cluster's latest state or fails, because platforms act on what an answer lacks. No query is
+//! logged: that of a `join` lets its holder in.
+
+mod call;
+pub(crate) mod callbacks;
+mod create;
+mod documents;
+mod failure;
+mod join;
+mod meetings;
+mod recordings;
+mod xml;
+
+use axum::Router;
+use axum::extract::Request;
+use axum::http::header::ACCEPT;
+use axum::response::{IntoResponse, Response};
+use axum::routing::get;
+
+use crate::app::App;
+use crate::client_address::ClientAddress;
+use crate::http::origin::Site;
+use crate::http::path::Path;
+use call::Call;
+use failure::Failure;
+use xml::Xml;
+
+#[expect(clippy::disallowed_methods, reason = "every call but the version needs the checksum of a shared secret")]
+pub(crate) fn routes() -> Router<App> {
+    let version = get(async || Xml::success().text("version", "2.0").text("apiVersion", "2.0"));
+    Router::new()
+        .route("/bigbluebutton/", version.clone())
+        .route("/bigbluebutton/api", version.clone())
+        .route("/bigbluebutton/api/", version)
+        .route("/bigbluebutton/api/{*call}", get(serve).post(serve))
+}
+
+async fn serve(app: App, site: Site, address: ClientAddress, Path(name): Path<String>, request: Request) -> Response {
+    let accepted = request.headers().get(ACCEPT).and_then(|value| value.to_str().ok());
+    let is_browser = name == "join" && accepted.is_some_and(|types| types.contains("text/html"));
+    match Box::pin(answer(app, site, address, &name, request)).await {
+        Ok(response) => response,
+        Err(failure) if is_browser => failure.page(),
+        Err(failure) => failure.into_response(),
+    }
+}
+
+async fn answer(app: App, site: Site, address: ClientAddress, name: &str, sent: Request) -> Result<Response, Failure> {
+    let (parts, body) = sent.into_parts();
+    let call = Call::verify(app, site, address, name, parts.uri.query().unwrap_or_default()).await?;
+    let xml = match name {
+        "create" => create::create(&call, body).await?,
+        "join" => return join::join(&call, address).await,
+        "isMeetingRunning" => meetings::is_running(&call)?,
+        "getMeetingInfo" => meetings::info(&call)?,
+        "getMeetings" => meetings::list(&call),
+        "end" => meetings::end(&call).await?,
+        "insertDocument" => documents::insert(&call, body).await?,
+        "getRecordings" => recordings::list(call).await?,
+        "publishRecordings" => recordings::publish(&call).await?,
+        "updateRecordings" => recordings::update(&call).await?,
+        "deleteRecordings" => recordings::delete(&call).await?,
+        _ => return Err(Failure::new("unsupportedRequest", format!("Plenary does not support the call `{name}`"))),
+    };
+    Ok(xml.into_response())
+}

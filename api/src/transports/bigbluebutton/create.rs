@@ -1,0 +1,203 @@
+//! `create`: translates its parameters into a meeting's settings. They only ever tighten the defaults of the tenant's
+//! policy. Unknown parameters are ignored, and protective ones that are not in force are listed for the hosts.
+
+use std::time::Duration;
+
+use axum::body::Body;
+use plenary_directory::model::{MeetingId, Permission, PrivateChat, Right};
+use plenary_directory::state::{GuestPolicy, RoomSettings};
+use quick_xml::escape::unescape;
+use uuid::Uuid;
+
+use super::call::Call;
+use super::failure::Failure;
+use super::meetings::Running;
+use super::xml::Xml;
+use super::{callbacks, documents};
+use crate::features::platforms::rooms::Opening;
+
+/// The maximum size of a room's name and of a password, in bytes.
+const ID_BYTES_MAX: usize = 256;
+
+/// Longer messages are cut to this many bytes, so that the command fits into one value of the store (32 KiB).
+const MESSAGE_BYTES: usize = 4_000;
+
+const LOCKS: [(&str, Permission); 4] = [
+    ("lockSettingsDisableCam", Permission::Camera),
+    ("lockSettingsDisableMic", Permission::Unmute),
+    ("lockSettingsDisablePublicChat", Permission::Chat),
+    ("lockSettingsHideUserList", Permission::SeeAttendees),
+];
+
+/// Protective switches that Plenary has no setting for.
+const UNSUPPORTED: [&str; 6] = [
+    "webcamsOnlyForModerator",
+    "lockSettingsHideViewersCursor",
+    "lockSettingsHideViewersAnnotation",
+    "endWhenNoModerator",
+    "meta_bbb-anonymize-chat",
+    "meta_bbb-anonymize-chat-moderators",
+];
+
+/// The values of `disabledFeatures` that name something which Plenary has, and which a meeting can't turn off.
+const FIXED_FEATURES: [&str; 12] = [
+    "captions",
+    "chatMessageReactions",
+    "customVirtualBackgrounds",
+    "deleteChatMessage",
+    "downloadPresentationWithAnnotations",
+    "editChatMessage",
+    "learningDashboard",
+    "liveTranscription",
+    "polls",
+    "privateChat",
+    "replyChatMessage",
+    "virtualBackgrounds",
+];
+
+pub(super) async fn create(call: &Call, body: Body) -> Result<Xml, Failure> {
+    let (app, sent) = (&call.app, documents::read(body).await?);
+    if let Some(meeting) = call.meeting()? {
+        return duplicate(call, meeting);
+    }
+    let opening = Opening { documents: sent.names(), ..opening(call)? };
+    let id = opening.meeting.id;
+    let meeting = opening.propose(app, &call.integration, call.room()?).await?;
+    if meeting != id {
+        return duplicate(call, meeting);
+    }
+    sent.load(app, &call.integration.key, meeting).await;
+    Ok(Running::find(&app.directory().read_local(), Some(meeting))?.summary(Xml::success()).message("", ""))
+}
+
+fn duplicate(call: &Call, meeting: MeetingId) -> Result<Xml, Failure> {
+    let state = call.app.directory().read_local();
+    let running = Running::find(&state, Some(meeting))?;
+    let RoomSettings { attendee_password, moderator_password, .. } = running.settings;
+    let differs = |name, stored: &str| call.text(name).is_some_and(|sent| sent != stored);
+    if differs("attendeePW", attendee_password) || differs("moderatorPW", moderator_password) {
+        let message = "a meeting with this `meetingID` and other passwords is running: end it, or use another id";
+        return Err(Failure::new("idNotUnique", message));
+    }
+    Ok(running.summary(Xml::success()).message("duplicateWarning", "This meeting exists already."))
+}
+
+fn opening(call: &Call) -> Result<Opening, Failure> {
+    for name in ["meetingID", "attendeePW", "moderatorPW"] {
+        if call.text(name).is_some_and(|text| text.len() > ID_BYTES_MAX) {
+            return Err(Failure::invalid(name, &format!("can have at most {ID_BYTES_MAX} bytes")));
+        }
+    }
+    let room = call.room()?;
+    if room.contains(',') {
+        return Err(Failure::invalid("meetingID", "must not contain a comma, which separates ids in `getRecordings`"));
+    }
+    let mut meeting = Opening::new(&call.app, &call.integration, call.text("name").unwrap_or(room)).meeting;
+    let settings = room_settings(call, &meeting.name)?;
+    meeting.waiting_room_enabled |= settings.guest_policy == GuestPolicy::Ask;
+    meeting.max_participants = meeting.max_participants.min(call.limit("maxParticipants")?.unwrap_or(u32::MAX));
+    let mut opening = Opening { meeting, settings, metadata: call.metadata()?, documents: Vec::new() };
+    apply_locks(call, &mut opening)?;
+    apply_recording(call, &mut opening)?;
+    disable_features(call, &mut opening);
+    Ok(opening)
+}
+
+fn room_settings(call: &Call, title: &str) -> Result<RoomSettings, Failure> {
+    let password = |name| call.text(name).map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
+    let (attendee_password, moderator_password) = (password("attendeePW"), password("moderatorPW"));
+    if attendee_password == moderator_password {
+        return Err(Failure::invalid("attendeePW", "must differ from `moderatorPW`, or everyone would be a host"));
+    }
+    let guest_policy = match call.text("guestPolicy") {
+        None | Some("ALWAYS_ACCEPT") => GuestPolicy::Accept,
+        Some("ASK_MODERATOR") => GuestPolicy::Ask,
+        Some("ALWAYS_DENY") => GuestPolicy::Deny,
+        Some(_) => return Err(Failure::invalid("guestPolicy", "must be ALWAYS_ACCEPT, ASK_MODERATOR or ALWAYS_DENY")),
+    };
+    let message = |name| {
+        let text = plain_text(call.text(name).unwrap_or_default()).replace("%%CONFNAME%%", title);
+        text[..text.floor_char_boundary(MESSAGE_BYTES)].to_owned()
+    };
+    let now = call.app.services.clock.now();
+    Ok(RoomSettings {
+        attendee_password,
+        moderator_password,
+        guest_policy,
+        forbids_recording: !call.is_on("record")?,
+        return_url: call.return_url(),
+        welcome: message("welcome"),
+        host_message: message("moderatorOnlyMessage"),
+        unsupported: Vec::new(),
+        ends_at: call.limit("duration")?.map(|minutes| now.after(Duration::from_mins(minutes.into()))),
+        callbacks: callbacks::requested(call)?,
+    })
+}
+
+fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> Result<(), Failure> {
+    // Platforms have no switch for this, because in BigBlueButton only presenters can.
+    meeting.denied.insert(Permission::ShareScreen);
+    meeting.denied.extend((!call.is_on("multiUserWhiteboardEnabled")?).then_some(Permission::Draw));
+    meeting.denied.extend(call.is_on("muteOnStart")?.then_some(Permission::JoinUnmuted));
+    if call.flag("lockSettingsLockOnJoin")? != Some(false) {
+        for (name, permission) in LOCKS {
+            meeting.denied.extend(call.is_on(name)?.then_some(permission));
+        }
+        if call.is_on("lockSettingsDisablePrivateChat")? {
+            meeting.private_chat = PrivateChat::Hosts;
+        }
+    }
+    for name in UNSUPPORTED {
+        settings.unsupported.extend(call.is_on(name)?.then(|| name.to_owned()));
+    }
+    settings.unsupported.extend(call.limit("meetingCameraCap")?.map(|_| "meetingCameraCap".to_owned()));
+    Ok(())
+}
+
+/// If the policy forbids recording, the class still takes place.
+fn apply_recording(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> Result<(), Failure> {
+    let is_wanted = !settings.forbids_recording;
+    let has_right = call.state.has_right(&meeting.tenant, Some(&meeting.creator), Right::Record);
+    meeting.features.recording_enabled &= is_wanted && has_right;
+    if meeting.features.recording_enabled {
+        meeting.recording.auto_record = call.is_on("autoStartRecording")?;
+        if call.flag("allowStartStopRecording")? == Some(false) {
+            settings.unsupported.push("allowStartStopRecording".to_owned());
+        }
+    } else if is_wanted {
+        settings.unsupported.push("record".to_owned());
+    }
+    Ok(())
+}
+
+fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening) {
+    let is_off = |name: &str| call.items("disabledFeatures").any(|one| one == name);
+    let features = &mut meeting.features;
+    features.breakout_rooms_enabled &= !is_off("breakoutRooms");
+    features.chat_enabled &= !is_off("chat");
+    features.hand_raise_enabled &= !is_off("raiseHand");
+    features.screen_sharing_enabled &= !is_off("screenshare");
+    features.whiteboard_enabled &= !is_off("presentation");
+    if is_off("privateChat") {
+        meeting.private_chat = PrivateChat::Hosts;
+    }
+    let fixed = FIXED_FEATURES.into_iter().filter(|name| is_off(name));
+    settings.unsupported.extend(fixed.map(|name| format!("disabledFeatures={name}")));
+}
+
+/// The text of the HTML in a message. Clients show the result as text, so this need not be a sanitiser.
+fn plain_text(html: &str) -> String {
+    let mut parts = html.split('<');
+    let mut text = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let is_tag = part.starts_with(|first: char| first.is_ascii_alphabetic() || first == '/');
+        let pieces = part.split_once('>').filter(|_| is_tag).map_or(["<", part], |(tag, rest)| {
+            let ends_line = ["br", "/p", "/div", "/li"].contains(&tag.trim_end_matches([' ', '/']));
+            [if ends_line { "\n" } else { "" }, rest]
+        });
+        text.extend(pieces);
+    }
+    let text = text.trim().replace("&nbsp;", " ");
+    // Word by word, so that a bare ampersand leaves the other references readable.
+    text.split_inclusive(' ').map(|word| unescape(word).unwrap_or_else(|_| word.into())).collect()
+}

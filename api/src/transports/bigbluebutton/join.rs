@@ -1,0 +1,76 @@
+//! `join`: redirects a browser to a join link.
+
+use axum::http::StatusCode;
+use axum::http::header::LOCATION;
+use axum::response::{IntoResponse, Response};
+use plenary_directory::model::Role;
+use plenary_directory::state::{GuestPolicy, RoomSettings};
+use uuid::Uuid;
+
+use super::call::Call;
+use super::failure::Failure;
+use super::meetings::Running;
+use super::xml::Xml;
+use crate::client_address::ClientAddress;
+use crate::features::integrations::LinkRequest;
+use crate::http::problem::Problem;
+
+/// Begins the random ids of people for whom the platform has sent none.
+pub(super) const ANONYMOUS: &str = "anonymous-";
+
+pub(super) async fn join(call: &Call, address: ClientAddress) -> Result<Response, Failure> {
+    let (app, Running { meeting, settings, .. }) = (&call.app, Running::find(&call.state, call.meeting()?)?);
+    // Nothing else makes a `join` URL expire.
+    if call.text("createTime").is_some_and(|time| time.parse() != Ok(meeting.created_at.millis())) {
+        let message = "this link is for an earlier meeting: open the meeting again from your course or room";
+        return Err(Failure::new("mismatchCreateTimeParam", message));
+    }
+    let (request, redirects) = (link_request(call, settings)?, call.flag("redirect")? != Some(false));
+    // Each use of a URL is a write, and without `userID` also a new participant.
+    let now = app.services.clock.now();
+    let taken = app.quotas.people.take(now, &call.checksum).transpose();
+    let taken = taken.and_then(|_| app.quotas.joins.take(now, &format!("{} {address}", meeting.id)).transpose());
+    taken.map_err(Problem::rate_limited)?;
+    let link = call.integration.link(app, &call.site, meeting.id, request).await?;
+    if redirects {
+        return Ok((StatusCode::FOUND, [(LOCATION, link.url)]).into_response());
+    }
+    let xml = Xml::success().message("successfullyJoined", "Open the URL in a browser.");
+    Ok(xml.text("meeting_id", meeting.id).text("user_id", link.participant_id).text("url", link.url).into_response())
+}
+
+fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Failure> {
+    let name = call.required("fullName", "missingParamFullName")?.to_owned();
+    let (role, guest, user) = (role(call, settings)?, call.flag("guest")?, call.text("userID"));
+    // As in BigBlueButton, an absent `guest` exempts nobody. Canvas's and Greenlight's waiting rooms rely on that.
+    let is_exempt = role.can_moderate() || guest == Some(false);
+    let skips_waiting_room = match settings.guest_policy {
+        _ if is_exempt => true,
+        // This matters only if the tenant's policy or a host has turned on the waiting room.
+        GuestPolicy::Accept => user.is_some() && guest.is_none(),
+        GuestPolicy::Ask => false,
+        GuestPolicy::Deny => return Err(Failure::new("guestDeny", "this meeting admits no guests: ask its host")),
+    };
+    let id = user.map_or_else(|| format!("{ANONYMOUS}{}", Uuid::new_v4().simple()), str::to_owned);
+    let return_url = call.return_url().or_else(|| settings.return_url.clone());
+    Ok(LinkRequest {
+        is_guest: guest.is_some() && !is_exempt,
+        skips_waiting_room,
+        return_url,
+        ..LinkRequest::new(id, name, role)
+    })
+}
+
+/// Canvas sends only `password`, and Greenlight only `role`.
+fn role(call: &Call, settings: &RoomSettings) -> Result<Role, Failure> {
+    match (call.text("role").map(str::to_ascii_uppercase).as_deref(), call.text("password")) {
+        (Some("MODERATOR"), _) => Ok(Role::Host),
+        (Some("VIEWER"), _) => Ok(Role::Attendee),
+        (None, Some(password)) if password == settings.moderator_password => Ok(Role::Host),
+        (None, Some(password)) if password == settings.attendee_password => Ok(Role::Attendee),
+        _ => {
+            let message = "this link has no valid role or password: open the meeting again from your course or room";
+            Err(Failure::new("invalidPassword", message))
+        }
+    }
+}

@@ -1,0 +1,148 @@
+//! The calls about recordings. A `recordID` is the id of the meeting, because Moodle stores it before anything is
+//! recorded. Listing reads no archive.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+use plenary_directory::model::{Meeting, MeetingId, Recording, RecordingAccess, RecordingStatus, Right};
+use plenary_directory::state::{Command, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand};
+
+use super::call::Call;
+use super::failure::Failure;
+use super::xml::Xml;
+use crate::features::integrations::Playback;
+use crate::features::platforms::rooms;
+
+/// A recording of the caller's application that has ended and has not failed.
+struct Listed<'s> {
+    recording: &'s Recording,
+    meeting: Cow<'s, Meeting>,
+    origin: &'s PlatformMeeting,
+    /// BigBlueButton's name for its status.
+    state: &'static str,
+}
+
+impl<'s> Listed<'s> {
+    fn find(Call { state, integration, .. }: &'s Call, id: MeetingId) -> Option<Self> {
+        let key = &integration.key;
+        let origin =
+            state.platform_meeting(id).filter(|one| one.tenant == key.tenant && one.application == key.user)?;
+        let (recording, meeting) = (state.platform_recording(id)?, state.listed_meeting(id)?);
+        let state = match recording.status {
+            RecordingStatus::Active | RecordingStatus::Paused | RecordingStatus::Failed => return None,
+            RecordingStatus::Processing => "processing",
+            RecordingStatus::Ready if state.is_withheld(recording, &meeting) => "unpublished",
+            RecordingStatus::Ready => "published",
+        };
+        Some(Self { recording, meeting, origin, state })
+    }
+
+    /// The meeting's ended recordings, including those of breakout rooms. This one comes last, so that the platform can
+    /// repeat a call that has failed halfway.
+    fn with_unlisted(&self, call: &'s Call) -> Vec<&'s Recording> {
+        let ended = call.state.recordings(self.meeting.id).filter(|one| !one.status.is_running());
+        ended.filter(|one| one.id != self.recording.id).chain([self.recording]).collect()
+    }
+
+    fn is_selected(&self, call: &Call) -> bool {
+        let mut states = call.text("state").unwrap_or("published,unpublished").split(',');
+        states.any(|state| state == "any" || state == self.state)
+            && call.meta().all(|(name, value)| self.origin.metadata.contains(&(name, value.to_owned())))
+    }
+
+    fn xml(&self, call: &Call) -> Xml {
+        let Self { recording, meeting, origin, state } = self;
+        // Platforms ask for a new link each time a protected recording is played, and otherwise store the first.
+        let is_protected = origin.is_protected
+            || !call.state.has_right(&origin.tenant, Some(&origin.application), Right::SharePublicly);
+        let playback = if is_protected { Playback::Temporary } else { Playback::Permanent };
+        // Moodle shows students only some types, and Canvas only formats with a length.
+        let format = Xml::default()
+            .text("type", "presentation")
+            .text("url", call.integration.playback_url(&call.app, &call.site, recording, playback))
+            .text("length", recording.recorded_ms().div_ceil(60_000).max(1));
+        Xml::default()
+            .text("recordID", meeting.id)
+            .text("meetingID", &origin.room)
+            .text("internalMeetingID", meeting.id)
+            .text("name", &meeting.name)
+            .text("isBreakout", false)
+            .text("published", *state == "published")
+            .text("protected", is_protected)
+            .text("state", state)
+            .text("startTime", recording.started_at.millis())
+            .text("endTime", recording.ended_at.unwrap_or(recording.started_at).millis())
+            .text("participants", meeting.peak_participants)
+            .text("size", recording.size)
+            .metadata(&origin.metadata)
+            .list("playback", "format", [format])
+    }
+}
+
+pub(super) async fn list(call: Call) -> Result<Xml, Failure> {
+    let app = call.app.clone();
+    app.background.run(move || page(&call)).await?
+}
+
+fn page(call: &Call) -> Result<Xml, Failure> {
+    let Call { state, integration, .. } = call;
+    let ids: BTreeSet<MeetingId> = if call.text("recordID").is_some() {
+        call.items("recordID").filter_map(|id| id.parse().ok()).collect()
+    } else if call.text("meetingID").is_some() {
+        call.items("meetingID").flat_map(|room| rooms::meetings(state, integration, room)).collect()
+    } else {
+        state.room_meetings(&integration.key.tenant, &integration.key.user, None).into_iter().collect()
+    };
+    let found = || ids.iter().filter_map(|id| Listed::find(call, *id)).filter(|one| one.is_selected(call));
+    let (offset, limit) = (call.limit("offset")?.unwrap_or(0), call.limit("limit")?.unwrap_or(u32::MAX));
+    let page = found().skip(offset as usize).take(limit as usize).map(|one| one.xml(call));
+    let xml = Xml::success().list("recordings", "recording", page);
+    Ok(match found().count() {
+        0 => xml.message("noRecordings", "There are no recordings."),
+        total => xml.text("totalElements", total),
+    })
+}
+
+/// The recordings in `recordID`. As in BigBlueButton, unknown ids are skipped unless all are unknown.
+fn named(call: &Call) -> Result<Vec<Listed<'_>>, Failure> {
+    call.required("recordID", "missingParamRecordID")?;
+    let ids: BTreeSet<MeetingId> = call.items("recordID").filter_map(|id| id.parse().ok()).collect();
+    let found: Vec<Listed<'_>> = ids.into_iter().filter_map(|id| Listed::find(call, id)).collect();
+    if found.is_empty() {
+        return Err(Failure::new("notFound", "there is no such recording: take the `recordID` from `getRecordings`"));
+    }
+    Ok(found)
+}
+
+pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {
+    call.required("publish", "missingParamPublish")?;
+    let publishes = call.is_on("publish")?;
+    let access = if publishes { RecordingAccess::Play } else { RecordingAccess::Hosts };
+    for listed in named(call)? {
+        // Publishing again would end the downloads that a host has allowed.
+        let is_affected = |one: &&Recording| !publishes || one.id == listed.recording.id && listed.state != "published";
+        let affected: Vec<&Recording> = listed.with_unlisted(call).into_iter().filter(is_affected).collect();
+        for &Recording { meeting, id, .. } in affected {
+            call.propose(meeting, Command::Share(ShareCommand::SetAccess { meeting, recording: id, access })).await?;
+        }
+    }
+    Ok(Xml::success().text("published", publishes))
+}
+
+pub(super) async fn update(call: &Call) -> Result<Xml, Failure> {
+    let (metadata, is_protected) = (call.metadata()?, call.flag("protect")?);
+    for Listed { recording: &Recording { meeting, .. }, .. } in named(call)? {
+        let command = PlatformCommand::UpdateRecording { meeting, metadata: metadata.clone(), is_protected };
+        call.propose(meeting, Command::Platform(command)).await?;
+    }
+    Ok(Xml::success().text("updated", true))
+}
+
+pub(super) async fn delete(call: &Call) -> Result<Xml, Failure> {
+    for listed in named(call)? {
+        for &Recording { meeting, id, .. } in listed.with_unlisted(call) {
+            call.propose(meeting, Command::Recording(RecordingCommand::Delete { meeting, recording: id })).await?;
+        }
+    }
+    Ok(Xml::success().text("deleted", true))
+}

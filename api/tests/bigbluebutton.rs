@@ -1,0 +1,12 @@
+//! BigBlueButton's API, called as learning platforms call it.
+
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+mod callbacks;
+mod clients;
+mod documents;
+mod keys;
+mod meetings;
+pub(crate) mod platform;
+mod recordings;
+mod settings;

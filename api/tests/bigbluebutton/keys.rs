@@ -1,0 +1,80 @@
+//! Checksums, and what belongs to a shared secret.
+
+use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA384, SHA512};
+use serde_json::Value;
+
+use super::platform::{Platform, STUDENT, TEACHER, Xml, signed};
+use crate::support::campus::{as_admin, text};
+
+#[tokio::test]
+async fn the_checksum_covers_the_query_as_it_was_encoded() {
+    let lms = Platform::new().await;
+    let names = ["O%27Neil+%C3%A9%7E", "O%27Neil%20%c3%a9~", "O'Neil%20%C3%A9~", "O%27Neil+%C3%A9~"];
+    for (name, algorithm) in names.into_iter().zip([&SHA1_FOR_LEGACY_USE_ONLY, &SHA256, &SHA384, &SHA512]) {
+        let url = signed(algorithm, &text(&lms.key["key"]), "create", &format!("meetingID={name}"));
+        for sent in [url.replace('\'', "%27"), url] {
+            assert_eq!(Xml::of(&lms.get(&sent).await).at("meetingID"), "O'Neil é~");
+        }
+    }
+    assert_eq!(Xml::of(&lms.get(&lms.url("getMeetings", "").replace("?&", "?")).await).at("returncode"), "SUCCESS");
+}
+
+#[tokio::test]
+async fn a_changed_or_unsigned_url_is_refused() {
+    let lms = Platform::new().await;
+    lms.create("").await;
+    let query = format!("meetingID=maths&{STUDENT}");
+    let (url, before) = (lms.url("join", &query), lms.state().revision());
+    for wrong in [
+        url.replace("VIEWER", "MODERATOR"),
+        url.replace("/join", "/end"),
+        format!("{url}&role=MODERATOR"),
+        url[..url.len() - 24].to_owned(),
+        url[..url.len() - 64].to_owned(),
+        format!("/bigbluebutton/api/join?{query}"),
+        signed(&SHA256, "", "join", &query),
+    ] {
+        assert_eq!(Xml::of(&lms.get(&wrong).await).at("messageKey"), "checksumError", "{wrong}");
+    }
+    assert_eq!(lms.state().revision(), before);
+}
+
+#[tokio::test]
+async fn the_secret_selects_the_application_and_others_rooms_and_recordings_do_not_exist() {
+    let mut lms = Platform::new().await;
+    let (recording, meeting) = (format!("recordID={}", lms.record_class("").await), lms.create("").await);
+    for (tenant, application) in [("campus_123", "moodle2"), ("campus_123", "moodl"), ("other", "moodle")] {
+        lms.use_new_key(tenant, application).await;
+        for call in [
+            "getMeetingInfo",
+            "join",
+            "end",
+            "insertDocument",
+            "publishRecordings",
+            "updateRecordings",
+            "deleteRecordings",
+        ] {
+            let query = format!("meetingID=maths&{TEACHER}&{recording}&publish=false");
+            assert_eq!(lms.refusal(call, &query).await, "notFound");
+        }
+        assert_eq!(lms.call("getMeetings", "").await.at("messageKey"), "noMeetings");
+        for query in ["", "meetingID=maths", &recording] {
+            assert_eq!(lms.call("getRecordings", query).await.at("messageKey"), "noRecordings");
+        }
+        assert_ne!(lms.create("").await, meeting);
+    }
+}
+
+#[tokio::test]
+async fn a_replaced_secret_keeps_rooms_people_and_recordings() {
+    let mut lms = Platform::new().await;
+    lms.record_class("").await;
+    let (meeting, student) = (lms.create("").await, lms.arrive(STUDENT).await);
+    let (old_url, listed) = (lms.url("getMeetings", ""), lms.call("getRecordings", "").await);
+    let old = lms.use_new_key("campus_123", "moodle").await;
+    as_admin(lms.world(), "DELETE", &format!("keys/{}", text(&old["id"])), Value::Null).await;
+    assert_eq!(Xml::of(&lms.get(&old_url).await).at("messageKey"), "checksumError");
+    assert_eq!((lms.create("").await, lms.arrive(STUDENT).await.id), (meeting, student.id));
+    assert_eq!(lms.call("getRecordings", "").await.recorded("recordID"), listed.recorded("recordID"));
+    assert!(lms.plays(listed.recorded("playback/format/url")).await);
+}

@@ -1,0 +1,121 @@
+//! Listing and managing recordings.
+
+use plenary_directory::model::RecordingStatus;
+use serde_json::{Value, json};
+
+use super::platform::{Person, Platform, TEACHER, Xml};
+use crate::support::Answer;
+use crate::support::campus::as_admin;
+
+#[tokio::test]
+async fn a_meeting_has_one_recording_with_its_own_id_in_a_format_that_students_see() {
+    let lms = Platform::new().await;
+    let (id, teacher) = (lms.create("record=true").await, lms.enter(TEACHER).await);
+    let recorder = lms.start_recording(&teacher).await;
+    for (action, status) in [("stop", RecordingStatus::Paused), ("start", RecordingStatus::Active)] {
+        lms.wait(10).await;
+        lms.rest(&teacher, "POST", &format!("recordings/{action}"), json!({})).await;
+        assert_eq!(Vec::from_iter(lms.state().all_recordings().map(|one| one.status)), [status]);
+    }
+    lms.end().await;
+    assert_eq!(lms.call("getRecordings", "").await.at("messageKey"), "noRecordings");
+    assert_eq!(lms.call("getRecordings", "state=any").await.recorded("state"), "processing");
+    recorder.finish(&teacher.id).await;
+    let listed = lms.call("getRecordings", &format!("recordID={id}")).await;
+    let fields = ["recordID", "state", "playback/format/type", "playback/format/length"];
+    assert_eq!(fields.map(|name| listed.recorded(name)), [&id, "published", "presentation", "11"]);
+}
+
+#[tokio::test]
+async fn an_outage_is_an_error_and_lists_need_no_archive() {
+    let lms = Platform::new().await;
+    let id = lms.record_class("meta_course=7").await;
+    assert_eq!(lms.world().archive().await, 1);
+    lms.world().storage.lose_all();
+    assert_eq!(lms.call("getRecordings", "meetingID=maths").await.recorded("metadata/course"), "7");
+    assert!(lms.get(&lms.url("deleteRecordings", &format!("recordID={id}"))).await.status.is_server_error());
+    lms.world().directory.set_available(false);
+    for call in ["getRecordings", "getMeetings", "getMeetingInfo", "isMeetingRunning", "create"] {
+        let answer = lms.get(&lms.url(call, "meetingID=unknown")).await;
+        let xml = Xml::of(&answer);
+        assert_eq!((answer.status.as_u16(), xml.at("returncode"), xml.at("messageKey")), (503, "FAILED", "NO_QUORUM"));
+    }
+}
+
+#[tokio::test]
+async fn an_archived_recording_is_unpublished_renamed_protected_and_deleted() {
+    let lms = Platform::new().await;
+    let id = lms.record_class("meta_name=Old&meta_tags=a").await;
+    let change = async |call, query| {
+        assert_eq!(lms.world().archive().await, 1);
+        lms.call(call, &format!("recordID={id}&{query}")).await;
+        lms.world().archive().await;
+        lms.call("getRecordings", "").await
+    };
+    let hidden = change("publishRecordings", "publish=false").await;
+    let url = hidden.recorded("playback/format/url");
+    assert_eq!((hidden.recorded("state"), lms.plays(url).await), ("unpublished", false));
+    assert_eq!(change("publishRecordings", "publish=true").await.recorded("published"), "true");
+    assert!(lms.plays(url).await);
+    let updated = change("updateRecordings", "meta_name=New&meta_tags=&protect=true").await;
+    assert_eq!([updated.recorded("metadata/name"), updated.recorded("protected")], ["New", "true"]);
+    assert!(updated.all("recordings/recording/metadata/tags").is_empty());
+    let temporary = updated.recorded("playback/format/url");
+    assert_eq!([lms.plays(url).await, lms.plays(temporary).await], [false, true]);
+    lms.wait(13 * 60).await;
+    assert!(!lms.plays(temporary).await);
+    assert_eq!(change("deleteRecordings", "").await.at("messageKey"), "noRecordings");
+    assert!(lms.state().platform_meeting(id.parse().unwrap()).unwrap().metadata.is_empty());
+}
+
+#[tokio::test]
+async fn recordings_are_filtered_and_go_with_their_meeting() {
+    let lms = Platform::new().await;
+    let ids = [lms.record_class("meta_week=1").await, lms.record_class("meta_week=2").await];
+    for (query, expected) in [
+        ("meetingID=art,maths", &ids[..]),
+        ("meetingID=math", &[]),
+        ("meta_week=2", &ids[1..]),
+        ("limit=1", &ids[..1]),
+        ("offset=1", &ids[1..]),
+    ] {
+        assert_eq!(lms.call("getRecordings", query).await.all("recordings/recording/recordID"), expected, "{query}");
+    }
+    let meeting = lms.meeting(&ids[0]);
+    lms.world().archive().await;
+    as_admin(lms.world(), "DELETE", &format!("meeting/{}", meeting.id), Value::Null).await;
+    assert!(lms.state().platform_meeting(meeting.id).is_none());
+    assert_eq!(lms.state().room_meetings(&meeting.tenant, &meeting.creator, None).len(), 1);
+}
+
+async fn allow_recording(lms: &Platform, host: &Person, is_on: bool) -> Answer {
+    let (path, body) = (format!("/api/meeting/{}", host.meeting), json!({"features": {"recording_enabled": is_on}}));
+    lms.world().ask("PATCH", &path, Some(&host.token), Some(&body)).await
+}
+
+#[tokio::test]
+async fn a_host_cannot_record_unless_the_platform_allows_it() {
+    let lms = Platform::new().await;
+    lms.create("record=false").await;
+    assert_eq!(allow_recording(&lms, &lms.enter(TEACHER).await, true).await.code(), "RECORDING_DISABLED");
+}
+
+#[tokio::test]
+async fn the_longest_of_several_recordings_is_listed_and_all_are_unpublished_and_deleted() {
+    let lms = Platform::new().await;
+    let (id, teacher) = (lms.create("record=true").await, lms.enter(TEACHER).await);
+    for minutes in [1, 30, 2] {
+        allow_recording(&lms, &teacher, true).await;
+        let recorder = lms.start_recording(&teacher).await;
+        lms.wait(minutes).await;
+        allow_recording(&lms, &teacher, false).await;
+        recorder.finish(&teacher.id).await;
+    }
+    lms.end().await;
+    assert_eq!(lms.call("getRecordings", "").await.recorded("playback/format/length"), "31");
+    lms.call("publishRecordings", &format!("recordID={id}&publish=false")).await;
+    let state = lms.state();
+    assert_eq!(state.all_recordings().filter(|one| state.is_withheld(one, &lms.meeting(&id))).count(), 3);
+    lms.call("deleteRecordings", &format!("recordID={id}")).await;
+    assert_eq!(lms.state().all_recordings().count(), 0);
+}

@@ -1,0 +1,117 @@
+//! Locks, guests and the tenant's policy.
+
+use plenary_directory::directory::Directory;
+use plenary_directory::model::{ParticipantStatus, Permission, PrivateChat, Role};
+use plenary_directory::state::{Command, Quota, QuotaCommand, QuotaSetting};
+use serde_json::{Value, json};
+
+use super::platform::{Platform, STUDENT, TEACHER};
+use crate::support::campus::as_admin;
+
+#[tokio::test]
+async fn each_lock_denies_its_permission() {
+    let lms = Platform::new().await;
+    for (name, permission) in [
+        ("lockSettingsDisableCam", Permission::Camera),
+        ("lockSettingsDisableMic", Permission::Unmute),
+        ("lockSettingsDisablePublicChat", Permission::Chat),
+        ("lockSettingsHideUserList", Permission::SeeAttendees),
+        ("muteOnStart", Permission::JoinUnmuted),
+    ] {
+        let meeting = lms.meeting(&lms.create(&format!("{name}=true")).await);
+        assert_eq!(meeting.denied, [permission, Permission::Rename, Permission::ShareScreen, Permission::Draw].into());
+        lms.end().await;
+    }
+    let query = "lockSettingsDisablePrivateChat=true&maxParticipants=7&disabledFeatures=chat";
+    let meeting = lms.meeting(&lms.create(query).await);
+    assert_eq!((meeting.private_chat, meeting.max_participants), (PrivateChat::Hosts, 7));
+    assert!(!meeting.features.chat_enabled && !meeting.features.recording_enabled);
+}
+
+#[tokio::test]
+async fn only_hosts_see_their_message_and_the_parameters_that_are_not_in_force() {
+    let lms = Platform::new().await;
+    let welcome = "%3Cp%3EIn+%3Cb%3E%25%25CONFNAME%25%25%3C/b%3E:%3Cbr+/%3E1+%3C+2+%26+Q%26amp;A%3C/p%3E";
+    let unsupported = "webcamsOnlyForModerator=true&endWhenNoModerator=false&disabledFeatures=polls,sharedNotes";
+    lms.create(&format!("welcome={welcome}&moderatorOnlyMessage=Code+123&{unsupported}")).await;
+    let shown = async |who| lms.rest(&lms.enter(who).await, "GET", "platform", Value::Null).await;
+    let for_host = shown(TEACHER).await;
+    assert_eq!(for_host["unsupported"], json!(["webcamsOnlyForModerator", "disabledFeatures=polls"]));
+    assert_eq!(for_host["welcome"], "In Maths:\n1 < 2 & Q&A\n\nCode 123");
+    assert_eq!(shown(STUDENT).await, json!({"welcome": "In Maths:\n1 < 2 & Q&A", "unsupported": [], "documents": []}));
+}
+
+#[tokio::test]
+async fn an_automatic_recording_begins_with_the_first_person_and_asks_for_consent() {
+    let lms = Platform::new().await;
+    lms.create("record=true&autoStartRecording=true").await;
+    assert_eq!(lms.state().all_recordings().count(), 0);
+    lms.enter(TEACHER).await;
+    let joined = lms.rest(&lms.arrive(STUDENT).await, "POST", "join", json!({})).await;
+    assert_eq!(joined["recording"], json!({"is_active": true, "consent_needed": true}));
+}
+
+#[tokio::test]
+async fn the_guest_policy_spares_only_moderators_and_declared_members() {
+    let lms = Platform::new().await;
+    let people = [
+        ("MODERATOR&guest=true", true),
+        ("VIEWER&guest=false", true),
+        ("VIEWER&guest=true", false),
+        ("VIEWER&userID=3", false),
+    ];
+    for policy in ["ALWAYS_ACCEPT", "ASK_MODERATOR", "ALWAYS_DENY"] {
+        lms.create(&format!("guestPolicy={policy}")).await;
+        for (role, is_exempt) in people {
+            let who = format!("fullName=Kim&role={role}");
+            if policy == "ALWAYS_DENY" && !is_exempt {
+                assert_eq!(lms.refusal("join", &format!("meetingID=maths&{who}")).await, "guestDeny");
+                continue;
+            }
+            let record = lms.participant(&lms.arrive(&who).await);
+            assert_eq!(record.status == ParticipantStatus::Waiting, policy == "ASK_MODERATOR" && !is_exempt, "{who}");
+            assert_eq!(record.is_unverified(), role == "VIEWER&guest=true");
+        }
+        lms.end().await;
+    }
+}
+
+#[tokio::test]
+async fn the_school_policy_overrides_the_platform() {
+    let lms = Platform::new().await;
+    lms.choose_policy("school").await;
+    let id = lms.create("record=true&lockSettingsDisablePrivateChat=false&guestPolicy=ALWAYS_ACCEPT").await;
+    assert_eq!(lms.meeting(&id).private_chat, PrivateChat::Hosts);
+    assert_eq!(lms.participant(&lms.arrive(TEACHER).await).role, Role::Host);
+    assert_eq!(lms.participant(&lms.arrive(STUDENT).await).status, ParticipantStatus::Joining);
+    assert_eq!(lms.participant(&lms.arrive("fullName=Kim&role=VIEWER").await).status, ParticipantStatus::Waiting);
+    lms.record_class("").await;
+    let listed = lms.call("getRecordings", "").await;
+    assert_eq!(listed.recorded("state"), "unpublished");
+    assert!(!lms.plays(listed.recorded("playback/format/url")).await);
+    lms.call("publishRecordings", &format!("recordID={id}&publish=true")).await;
+    assert!(lms.plays(listed.recorded("playback/format/url")).await);
+}
+
+#[tokio::test]
+async fn a_policy_can_forbid_recordings_and_meetings() {
+    let lms = Platform::new().await;
+    lms.choose_policy("confidential").await;
+    lms.create("record=true&autoStartRecording=true").await;
+    let shown = lms.rest(&lms.enter(TEACHER).await, "GET", "platform", Value::Null).await;
+    assert_eq!((&shown["unsupported"], lms.state().all_recordings().count()), (&json!(["record"]), 0));
+    let mut policy = as_admin(lms.world(), "GET", "policy", Value::Null).await["policy"].take();
+    policy["roles"] = json!([{"role": "application", "rights": []}]);
+    as_admin(lms.world(), "PUT", "policy", policy).await;
+    lms.refusal("create", "meetingID=art").await;
+    assert_eq!(lms.state().meetings().count(), 1);
+}
+
+#[tokio::test]
+async fn a_quota_refuses_new_meetings_but_not_a_repeated_create() {
+    let lms = Platform::new().await;
+    let quota = QuotaCommand::SetQuotas(vec![(Quota::TenantMeetings, QuotaSetting { limit: 1, is_default: false })]);
+    lms.world().directory.propose(None, Command::Quota(quota)).await.unwrap();
+    assert_eq!(lms.create("").await, lms.create("").await);
+    assert_eq!(lms.refusal("create", "meetingID=art").await, "QUOTA_REACHED");
+}
