@@ -11,7 +11,7 @@ pub(crate) mod saml;
 mod saml_key;
 mod sign_out;
 mod single_sign_on;
-mod single_use;
+pub(crate) mod single_use;
 mod test_sign_in;
 mod token_hint;
 pub(crate) mod view;

@@ -110,7 +110,7 @@ async fn hand_over(app: App, form: JsonObject) -> Result<Response, Problem> {
 }
 
 /// A page that only runs `script`. `body` begins with its start tag. `directives` go into the content security policy.
-fn script_page(body: &str, script: &str, directives: &str) -> Response {
+pub(crate) fn script_page(body: &str, script: &str, directives: &str) -> Response {
     let html = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"color-scheme\" content=\"light dark\">\
          <title>Signing in</title>{body}<script>{script}</script></body></html>"

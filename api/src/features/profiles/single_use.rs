@@ -11,7 +11,7 @@ use crate::http::problem::Problem;
 
 /// The sessions that a message ends.
 #[derive(Default)]
-pub(super) struct EndedSessions {
+pub(crate) struct EndedSessions {
     pub(super) labels: Vec<Pseudonym>,
     /// The tenant whose audit trail records their end.
     pub(super) tenant: Option<TenantId>,
@@ -19,7 +19,7 @@ pub(super) struct EndedSessions {
 }
 
 /// Records the label of a message, and ends sessions. Returns the revision, or `None` if the message was used before.
-pub(super) async fn use_once(app: &App, message: Pseudonym, ended: EndedSessions) -> Result<Option<u64>, Problem> {
+pub(crate) async fn use_once(app: &App, message: Pseudonym, ended: EndedSessions) -> Result<Option<u64>, Problem> {
     // The state machine checks this too, but a replay should not cost a log entry.
     if app.directory().read_local().knows_sign_out(message) {
         return Ok(None);

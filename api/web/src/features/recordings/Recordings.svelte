@@ -8,10 +8,12 @@
   import PageHeader from '../../portal/PageHeader.svelte';
   import { PageApi } from '../../rest/access';
   import { errorMessage } from '../../rest/errors';
+  import { linkSession } from '../../rest/join-link';
   import { isPersonalInvitation, isShareId, linkTo, ROOT, shareTokenIn } from '../../rest/link';
   import { loadPrefs, rememberSecret, saveReturnPath } from '../../storage/prefs';
   import { rememberedPeople } from '../../storage/remembered';
   import { text } from '../../text';
+  import ExitLink from '../embedding/ExitLink.svelte';
   import ChoosePerson from '../meetings/ChoosePerson.svelte';
   import { Entry } from '../meetings/entry.svelte';
   import { returningText } from '../participants/en';
@@ -50,7 +52,11 @@
 
   let failure = $state.raw<unknown>();
   const status = $derived(failure instanceof ApiError ? failure.status : undefined);
-  const needsAccount = $derived((isReady && first === undefined) || status === 401);
+  /** Only a learning platform's links fail in this way. Its users have no account here. */
+  const hasExpired = $derived(
+    shareToken !== undefined && failure instanceof ApiError && failure.code === 'TOKEN_EXPIRED',
+  );
+  const needsAccount = $derived((isReady && first === undefined) || (status === 401 && !linkSession));
   const [title, hint] = $derived.by((): [string, string] => {
     if (needsAccount) return [words.signIn, words.signInHint];
     if (status === 404) return [sharesText.unavailable, sharesText.unavailableHint];
@@ -61,7 +67,9 @@
   function loader(api: PageApi): <T>(request: () => Promise<T>, isNeeded: boolean) => Promise<T> {
     return async (request, isNeeded) => {
       try {
-        return await api.withValidToken(request);
+        // A second attempt without the link's token would hide why it was refused.
+        const isShare = shareToken !== undefined && api.userToken === shareToken;
+        return await (isShare ? request() : api.withValidToken(request));
       } catch (error) {
         if (isNeeded) failure = error;
         throw error;
@@ -83,7 +91,9 @@
   <Frame title={words.title}>
     {#if entry.step === 'missing'}
       <PageHeader title={text.errors.MEETING_NOT_FOUND} />
-      <div><a class="button" href={ROOT}>{text.app.home}</a></div>
+      <div><ExitLink /></div>
+    {:else if hasExpired}
+      <PageHeader title={sharesText.linkExpired} description={sharesText.linkExpiredHint} />
     {:else if needsAccount || failure !== undefined}
       {@const isAnonymous = !entry.isKnown && (needsAccount || status === 404)}
       <PageHeader {title} description={hint} />
@@ -109,7 +119,7 @@
         {/each}
         <button type="button" class="button plain" onclick={() => location.reload()}>{words.tryAgain}</button>
         {#if entry.hasEnded || hidesMeeting || shareToken !== undefined}
-          <a class="button plain" href={ROOT}>{text.app.home}</a>
+          <ExitLink plain />
         {:else}
           <a class="button plain" href={linkTo(location.origin, meeting)}>{words.backToMeeting}</a>
         {/if}

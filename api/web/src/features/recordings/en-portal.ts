@@ -25,6 +25,8 @@ export const sharesText = translated('shares', {
   exceeds: 'The recording is also shared. Attendees with whom it is shared get what the share allows.',
   saved: 'Saved.',
   hostsOnly: 'Hosts only',
+  linkExpired: 'This link has expired',
+  linkExpiredHint: 'Open the recording again from your course.',
   audienceAccess: 'What they can do',
   who: 'Who else can play it',
   audiences: {

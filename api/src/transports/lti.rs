@@ -1,0 +1,43 @@
+//! LTI 1.3: the resource link launch, which leads from a course to the page of a room (`api/adr/0033-lti.md`).
+//!
+//! ```text
+//! platform ─► /lti/login ─► platform ─► /lti/launch ─► /lti ─► a join link
+//!              └ /lti/start                             └ /lti/finish, /lti/room, /lti/running, /lti/join, /lti/publish
+//! ```
+//!
+//! The upper row has the pages, and the lower one their requests. Only the web client makes these, so they are not part
+//! of the REST API.
+
+mod launch;
+mod registration;
+mod relay;
+mod room;
+
+use axum::extract::DefaultBodyLimit;
+use axum::routing::{get, post};
+use axum::{Extension, Router};
+
+use crate::app::App;
+use crate::auth::lti::PlatformKeys;
+
+const LOGIN_PATH: &str = "/lti/login";
+const LAUNCH_PATH: &str = "/lti/launch";
+const ROOM_PAGE: &str = "/lti";
+
+/// The limit for requests, in bytes. A launch has a few thousand.
+const BODY_MAX: usize = 64 * 1024;
+
+/// All routes but the two pages of the web client, which [`crate::http::assets`] serves.
+#[expect(clippy::disallowed_methods, reason = "a launch is public, and a room needs the token of a launch")]
+pub(crate) fn routes() -> Router<App> {
+    Router::new()
+        .route(LOGIN_PATH, post(relay::login))
+        .route(LAUNCH_PATH, get(relay::launch).post(relay::launch))
+        .route("/lti/start", post(launch::start))
+        .route("/lti/finish", post(launch::finish))
+        .route("/lti/room", get(room::read))
+        .route("/lti/running", get(room::is_running))
+        .route("/lti/join", post(room::join))
+        .route("/lti/publish", post(room::publish))
+        .layer((DefaultBodyLimit::max(BODY_MAX), Extension(PlatformKeys::default())))
+}

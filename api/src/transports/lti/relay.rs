@@ -1,0 +1,40 @@
+//! Passes a platform's cross-site forms on to the web client. It verifies nothing and changes nothing.
+
+use axum::body::Bytes;
+use axum::http::Uri;
+use axum::response::{IntoResponse, Redirect, Response};
+use quick_xml::escape::escape;
+use url::form_urlencoded::{Serializer, parse};
+
+use super::{LOGIN_PATH, ROOM_PAGE};
+use crate::app::App;
+use crate::features::profiles::saml::script_page;
+
+/// A token does not belong in a URL. `api/web/src/features/lti/launch.ts` reads the key.
+const HAND_OVER_SCRIPT: &str = "const { response, page } = document.body.dataset; \
+    try { sessionStorage.setItem('plenary.lti-response', response); } finally { location.replace(page); }";
+
+/// `POST /lti/login`. As a URL, the request can be opened in a new window.
+pub(super) async fn login(app: App, form: Bytes) -> Redirect {
+    let query = select(&form, &["iss", "client_id", "lti_deployment_id", "login_hint", "lti_message_hint"]);
+    Redirect::to(&format!("{}{LOGIN_PATH}?{query}", app.path_prefix))
+}
+
+/// `/lti/launch`. A platform's error can be in the query (OpenID Connect Core 1.0 §3.1.2.6).
+pub(super) async fn launch(app: App, uri: Uri, form: Bytes) -> Response {
+    let form = if form.is_empty() { uri.query().unwrap_or_default().as_bytes() } else { &form };
+    let response = select(form, &["state", "id_token", "error", "error_description"]);
+    if response.is_empty() {
+        // This is LTI 1.1, or the two URLs are swapped. Only the login page can say so inside a frame.
+        return Redirect::to(&format!("{}{LOGIN_PATH}", app.path_prefix)).into_response();
+    }
+    let body =
+        format!("<body data-response=\"{}\" data-page=\"{}{ROOM_PAGE}\">", escape(response), escape(&app.path_prefix));
+    // Firefox asks for an icon, and reports an error if the policy blocks that.
+    script_page(&body, HAND_OVER_SCRIPT, "img-src 'self'; form-action 'none'; ")
+}
+
+/// A form with only these fields.
+fn select(form: &[u8], names: &[&str]) -> String {
+    Serializer::new(String::new()).extend_pairs(parse(form).filter(|(name, _)| names.contains(&&**name))).finish()
+}

@@ -1,0 +1,174 @@
+//! What the page of a room shows and does.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
+use plenary_directory::model::{
+    Recording, RecordingAccess, RecordingId, RecordingStatus, Role, TenantId, Timestamp, UserId,
+};
+use plenary_directory::state::{AccountRejection, Command, RecordingRejection, ShareCommand, State};
+use serde::Serialize;
+
+use super::{ROOM_PAGE, registration};
+use crate::app::App;
+use crate::auth::lti::{Launch, LtiToken};
+use crate::client_address::ClientAddress;
+use crate::features::integrations::{Integration, LinkRequest, Playback};
+use crate::features::participants::join::MAX_NAME_LENGTH;
+use crate::features::platforms::rooms;
+use crate::http::body::JsonObject;
+use crate::http::caller::{bearer_token, count_anonymous, count_request};
+use crate::http::origin::Site;
+use crate::http::problem::{Code, Problem};
+use crate::http::response::{ApiResponse, MessageResponse};
+use crate::http::revision::Consistency;
+
+/// The bearer of a launch's token, whose registration is still valid.
+pub(super) struct Visitor {
+    launch: Launch,
+    integration: Integration,
+    state: Arc<State>,
+}
+
+#[derive(Serialize)]
+pub(super) struct RoomView {
+    campus_id: TenantId,
+    title: Option<String>,
+    /// Without one, the page asks for it.
+    name: Option<String>,
+    is_instructor: bool,
+    is_running: bool,
+    /// The newest first.
+    recordings: Vec<RecordingView>,
+}
+
+#[derive(Serialize)]
+struct RecordingView {
+    id: RecordingId,
+    started_at: Timestamp,
+    duration_seconds: u64,
+    breakout_room: Option<String>,
+    published: bool,
+    url: String,
+}
+
+#[derive(Serialize)]
+pub(super) struct Running {
+    is_running: bool,
+}
+
+#[derive(Serialize)]
+pub(super) struct Joined {
+    url: String,
+}
+
+/// Charges a request to the user, since a whole lecture may share an address.
+pub(super) fn count(app: &App, launch: &Launch, parts: &Parts) -> Result<(), Problem> {
+    count_request(app, &format!("lti {} {}", launch.key, launch.user), parts)
+}
+
+impl FromRequestParts<App> for Visitor {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
+        let Ok(client) = ClientAddress::from_request_parts(parts, app).await;
+        let Some(LtiToken::Launch(launch)) = bearer_token(parts)?.and_then(|token| app.tokens.verify_lti(token)) else {
+            count_anonymous(app, client)?;
+            let message = "this tab has no launch, because it has expired, the page was opened directly, or the browser \
+                blocks this site's storage: open the activity again";
+            return Err(Problem::new(Code::InvalidToken, message));
+        };
+        count(app, &launch, parts)?;
+        let consistency = if parts.method.is_safe() { Consistency::Local } else { Consistency::Linearizable };
+        let state = consistency.state(app).await?;
+        let integration = Integration::new(app, registration::by_key(&state, launch.key)?.0, client)?;
+        let user = UserId::of_integration_user(&integration.key.user, &launch.user);
+        if user.is_some_and(|user| state.is_disabled(&integration.key.tenant, &user)) {
+            return Err(AccountRejection::Disabled.into());
+        }
+        Ok(Self { launch, integration, state })
+    }
+}
+
+impl Visitor {
+    /// The room's playable recordings, also of archived meetings.
+    fn recordings(&self) -> impl Iterator<Item = &Recording> {
+        let meetings = rooms::meetings(&self.state, &self.integration, &self.launch.room);
+        meetings.flat_map(|meeting| self.state.recordings(meeting)).filter(|one| one.status == RecordingStatus::Ready)
+    }
+
+    /// `None` if the visitor may not see the recording.
+    fn view(&self, app: &App, site: &Site, recording: &Recording) -> Option<RecordingView> {
+        let meeting = self.state.listed_meeting(recording.meeting)?;
+        // What a group has said in its breakout room is not for the whole course.
+        let published = recording.room.is_none() && !self.state.is_withheld(recording, &meeting);
+        let playback = if self.launch.is_instructor { Playback::ForHost } else { Playback::Temporary };
+        (published || self.launch.is_instructor).then(|| RecordingView {
+            id: recording.id,
+            started_at: recording.started_at,
+            duration_seconds: recording.duration_ms / 1000,
+            breakout_room: recording.room.map(|_| recording.room_name.clone()),
+            published,
+            url: self.integration.playback_url(app, site, recording, playback),
+        })
+    }
+}
+
+/// `GET /lti/room`.
+pub(super) async fn read(app: App, site: Site, visitor: Visitor) -> ApiResponse<RoomView> {
+    let mut recordings: Vec<_> = visitor.recordings().filter_map(|one| visitor.view(&app, &site, one)).collect();
+    recordings.sort_by_key(|one| Reverse(one.started_at));
+    let Visitor { launch: Launch { room, title, name, is_instructor, .. }, integration, state } = visitor;
+    let (campus_id, is_running) =
+        (integration.key.tenant.clone(), rooms::running(&state, &integration, &room).is_some());
+    ApiResponse::new(state.revision(), RoomView { campus_id, title, name, is_instructor, is_running, recordings })
+}
+
+/// `GET /lti/running`. A whole lecture polls this, so it must stay cheap.
+pub(super) async fn is_running(Visitor { launch, integration, state }: Visitor) -> ApiResponse<Running> {
+    ApiResponse::new(
+        state.revision(),
+        Running { is_running: rooms::running(&state, &integration, &launch.room).is_some() },
+    )
+}
+
+/// `POST /lti/join`. An instructor opens the meeting if it is not running.
+pub(super) async fn join(
+    app: App,
+    site: Site,
+    Visitor { launch, integration, state }: Visitor,
+    body: JsonObject,
+) -> Result<ApiResponse<Joined>, Problem> {
+    let name = body.read(|fields| {
+        let typed = fields.text("name", 1..=MAX_NAME_LENGTH);
+        fields.require("name", launch.name.or(typed))
+    })?;
+    let (meeting, role) = if launch.is_instructor {
+        (rooms::open(&app, &integration, &launch.room, &launch.title.unwrap_or_default()).await?, Role::Host)
+    } else {
+        let not_started = || Problem::new(Code::MeetingNotLive, "the meeting has not started: wait for an instructor");
+        (rooms::running(&state, &integration, &launch.room).ok_or_else(not_started)?, Role::Attendee)
+    };
+    let request =
+        LinkRequest { return_url: Some(site.link(&app, ROOM_PAGE)), ..LinkRequest::new(launch.user, name, role) };
+    Ok(ApiResponse::without_revision(Joined { url: integration.link(&app, &site, meeting, request).await?.url }))
+}
+
+/// `POST /lti/publish`.
+pub(super) async fn publish(app: App, visitor: Visitor, body: JsonObject) -> Result<MessageResponse, Problem> {
+    let (id, published) = body.read(|fields| {
+        let (id, published) = (fields.text("recording_id", 1..=100), fields.boolean("published"));
+        fields.require("recording_id", id).zip(fields.require("published", published))
+    })?;
+    if !visitor.launch.is_instructor {
+        return Err(Problem::new(Code::AccessDenied, "only instructors can publish recordings: ask one of them"));
+    }
+    let found = visitor.recordings().find(|one| one.room.is_none() && one.id.to_string() == id);
+    let &Recording { id: recording, meeting, .. } = found.ok_or(RecordingRejection::NotFound)?;
+    let access = if published { RecordingAccess::Play } else { RecordingAccess::Hosts };
+    let command = Command::Share(ShareCommand::SetAccess { meeting, recording, access });
+    let revision = visitor.integration.propose(&app, meeting, command).await?.revision;
+    Ok(MessageResponse::new(revision, "Access to the recording changed"))
+}
