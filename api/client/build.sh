@@ -15,6 +15,7 @@ if [ ! -d dist/types ] || [ "$(cat "$cache/digest" 2>/dev/null)" != "$inputs" ];
   rm -rf "$cache"
   mkdir -p "$cache"
   vite build
+  vite build -c vite.embed.config.js
   tsc -p tsconfig.build.json
   # Node.js needs the whole names of modules, also in types.
   find dist/types -name '*.d.ts' -exec sed -i -E "s#from '(\.[^']*)'#from '\1.js'#" {} +

@@ -252,3 +252,5 @@ export {
   type OpenWhiteboardEvents,
   type WhiteboardPointer,
 } from './features/whiteboards/open-whiteboard';
+/** @internal */
+export type { FrameMessage, ParentMessage } from './features/embedding/messages';

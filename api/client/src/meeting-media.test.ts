@@ -38,6 +38,22 @@ it('follows a request to move while the first offer is not answered yet, and sta
   expect([joins().length, meeting.phase]).toEqual([2, 'live']);
 });
 
+it('shows our own camera in an attached element, as it changes', async () => {
+  for (const name of ['addEventListener', 'removeEventListener']) vi.stubGlobal(name, vi.fn());
+  await meeting.join({ name: 'Me' });
+  const video = Object.assign(new EventTarget(), {
+    srcObject: null as unknown[] | null,
+    play: () => Promise.resolve(),
+  });
+  meeting.attach(video as unknown as HTMLVideoElement, meeting.participantId ?? '');
+  for (const track of [trackOf('video'), trackOf('video')]) {
+    await meeting.publish('camera', track);
+    expect(video.srcObject?.[0]).toBe(track);
+  }
+  await meeting.unpublish('camera');
+  expect(video.srcObject).toBeNull();
+});
+
 describe('tracks that change', () => {
   const published = (node: number): unknown => requestsTo(node).findLast(({ type }) => type === 'publish');
   const answer = (): void => FakeSocket.all.forEach((socket) => socket.answer());

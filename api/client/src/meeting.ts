@@ -78,6 +78,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     () => this.#connection,
     (source) => hasSource(source, this.settings),
     (source, track) => this.emit('reopened', { source, track }),
+    () => this.#elements.update(),
   );
   #encryption: MeetingEncryption | undefined;
   #roster: Roster = EMPTY_ROSTER;
@@ -113,7 +114,9 @@ export class Meeting extends Emitter<MeetingEvents> {
       this.#elements.update();
       this.emit('media', this.received);
     });
-    this.#elements = new Elements(this.received);
+    this.#elements = new Elements(this.received, (id) =>
+      id === this.participantId ? this.#tracks.bySource() : undefined,
+    );
     const openTransport = (at: string): ReturnType<typeof openSocket> => openSocket(at, WebSocket);
 
     this.#connection = new Connection(
@@ -205,6 +208,11 @@ export class Meeting extends Emitter<MeetingEvents> {
   /** Whether we joined as host or co-host. */
   get joinedAsHost(): boolean {
     return this.#connection.credentials.access?.isHost === true;
+  }
+
+  /** Whether an application, such as a learning platform, has created the meeting. Known after joining. */
+  get isOfApplication(): boolean {
+    return this.#connection.credentials.access?.isOfApplication === true;
   }
 
   /** A secret token, available after joining, for rejoining as the same participant and viewing recordings. */
@@ -322,7 +330,7 @@ export class Meeting extends Emitter<MeetingEvents> {
     await this.#tracks.unpublish(source);
   }
 
-  /** Shows a participant's video in an element until they leave. Returns a function that detaches the element. */
+  /** Shows a participant's video, or our own, in an element until they leave. Returns a function that detaches it. */
   attach(element: HTMLVideoElement, participant: string, source: VideoSource = 'camera'): () => void {
     return this.#elements.attach(element, participant, source);
   }

@@ -8,6 +8,7 @@ type InCall = typeof import('./features/backgrounds/en') &
   typeof import('./features/captions/en') &
   typeof import('./features/chat/en') &
   typeof import('./features/codes/en') &
+  typeof import('./features/embedding/en') &
   typeof import('./features/encryption/en') &
   typeof import('./features/files/en') &
   typeof import('./features/meetings/en') &
@@ -30,9 +31,11 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./features/codes/en-portal') &
   typeof import('./features/keys/en-portal') &
   typeof import('./features/livekit/en-portal') &
+  typeof import('./features/lti/en-portal') &
   typeof import('./features/mail/en-portal') &
   typeof import('./features/meetings/en-portal') &
   typeof import('./features/nodes/en-portal') &
+  typeof import('./features/platforms/en-portal') &
   typeof import('./features/policies/en-portal') &
   typeof import('./features/privacy/en-portal') &
   typeof import('./features/profiles/en-portal') &
@@ -46,6 +49,7 @@ type InPortal = typeof import('./features/accounts/en-portal') &
 
 type OnDemand = typeof import('./features/breakouts/en-live') &
   typeof import('./features/participants/en-live') &
+  typeof import('./features/platforms/en-live') &
   typeof import('./features/polls/en-live') &
   typeof import('./features/slides/en-live') &
   typeof import('./features/streams/en-live') &

@@ -101,6 +101,15 @@ class Page {
     return this.page.goto(url);
   }
 
+  url() {
+    return this.page.url();
+  }
+
+  /** A frame has the methods that find elements and run scripts. */
+  frames() {
+    return this.page.frames().map((frame) => new Page(this.owner, frame));
+  }
+
   get keyboard() {
     return this.page.keyboard;
   }

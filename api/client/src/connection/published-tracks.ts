@@ -27,6 +27,7 @@ export class PublishedTracks {
     private readonly connection: () => Pick<Connection, 'session' | 'otherSessions'>,
     private readonly isAllowed: (source: SourceName) => boolean,
     private readonly reopened: (source: SourceName, track: MediaStreamTrack) => void,
+    private readonly replaced: () => void,
   ) {}
 
   /** Whether only the system has muted a source, so that it will come back on. */
@@ -130,6 +131,7 @@ export class PublishedTracks {
 
   async #replace(source: SourceName): Promise<void> {
     const track = this.#tracks.get(source)?.track;
+    this.replaced();
     // Don't wait for these: they may be closed at any time, and promises of a closed connection never settle.
     for (const session of this.connection().otherSessions) void session.replaceTrack(source, track);
     await this.connection().session?.replaceTrack(source, track);

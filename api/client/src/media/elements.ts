@@ -11,9 +11,13 @@ interface AttachedVideo {
   source: VideoSource;
   /** The key of the slot whose stream the element plays. */
   key: string | undefined;
+  /** The track of a self-view. */
+  ownTrack?: MediaStreamTrack | undefined;
   isPaused: boolean;
   stop: () => void;
 }
+
+type OwnTracks = Partial<Record<VideoSource, MediaStreamTrack | undefined>>;
 
 interface AudioPlayer {
   element: HTMLAudioElement;
@@ -29,7 +33,11 @@ export class Elements {
   #playsAudio = false;
   #timer: ReturnType<typeof setInterval> | undefined;
 
-  constructor(private readonly received: ReceivedMedia) {}
+  /** `ownTracks` returns the published tracks if the participant is the local one. */
+  constructor(
+    private readonly received: ReceivedMedia,
+    private readonly ownTracks: (participant: string) => OwnTracks | undefined,
+  ) {}
 
   /** Shows a participant's video in an element. While no video is received, the last frame stays visible. */
   attach(element: HTMLVideoElement, participant: string, source: VideoSource): () => void {
@@ -64,7 +72,7 @@ export class Elements {
     };
   }
 
-  /** Call this when the received streams or participants change. */
+  /** Call this when the received streams, the participants or the published tracks change. */
   update(): void {
     for (const video of this.#videos) this.#updateVideo(video);
     this.#updateAudio();
@@ -92,7 +100,17 @@ export class Elements {
     }
   }
 
+  #showOwn(video: AttachedVideo, track: MediaStreamTrack | undefined): void {
+    if (track === video.ownTrack) return;
+    video.stop();
+    video.ownTrack = track;
+    video.element.srcObject = track ? new MediaStream([track]) : null;
+    if (track) video.stop = playWhenAllowed(video.element);
+  }
+
   #updateVideo(video: AttachedVideo): void {
+    const own = this.ownTracks(video.participant);
+    if (own) return this.#showOwn(video, own[video.source]);
     const key = this.received.slotOf(video.participant, video.source);
     const slot = this.received.slots.find((one) => one.key === key);
     if (slot === undefined || slot.frozen) {

@@ -9,7 +9,8 @@ const documentApi = (): DocumentPictureInPicture | undefined =>
 
 /** What the browser can float: any content (`document`), only a video element (`video`), or nothing. */
 export function pictureInPictureSupport(): 'document' | 'video' | undefined {
-  if (documentApi() !== undefined) return 'document';
+  // A frame has the API too, but may not use it.
+  if (documentApi() !== undefined && globalThis.top === globalThis.self) return 'document';
   return (globalThis.document as Document | undefined)?.pictureInPictureEnabled === true ? 'video' : undefined;
 }
 

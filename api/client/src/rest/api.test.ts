@@ -25,6 +25,15 @@ describe('the user token', () => {
   });
 });
 
+it('names `http.origins` if a server of another origin does not respond', async () => {
+  vi.stubGlobal('location', { origin: 'https://app.example.org' });
+  const ask = (server: string): Promise<unknown> =>
+    new Api(server, { fetch: () => Promise.reject(new TypeError()) }).request('GET', 'api/me');
+  await expect(ask('https://meet.example.org/')).rejects.toThrow('`http.origins` lacks https://app.example.org');
+  for (const own of ['/', 'https://app.example.org/']) await expect(ask(own)).rejects.toThrow(/did not respond$/u);
+  vi.unstubAllGlobals();
+});
+
 describe('Api.join', () => {
   it('reads the response', async () => {
     const { api, requests } = apiReplying(200, {

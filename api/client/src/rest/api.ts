@@ -19,6 +19,8 @@ export interface MeetingAccess {
   recognizesSpeech: boolean;
   /** Host or co-host. */
   isHost: boolean;
+  /** An application has created the meeting. */
+  isOfApplication?: boolean | undefined;
   /** We have to wait for a host, or for the start of the meeting. */
   waits?: boolean;
   /**
@@ -44,6 +46,8 @@ export interface MeetingPreview {
         wasRemoved?: true;
         /** Another client is in the call as this participant. A join replaces it. */
         isConnected?: true;
+        /** This participant is connected, or their place is kept while they reconnect. */
+        isInCall?: true;
         /** We can join beside that client, with `secondDevice`. */
         mayAddDevice?: true;
       }
@@ -341,6 +345,7 @@ export class Api {
             ...(own.keeps_name === true && { keepsName: own.keeps_name }),
             ...(own.was_removed === true && { wasRemoved: own.was_removed }),
             ...(own.is_connected === true && { isConnected: own.is_connected }),
+            ...('is_in_call' in own && own.is_in_call === true && { isInCall: true as const }),
             ...(own.may_add_device === true && { mayAddDevice: own.may_add_device }),
           };
     return {
@@ -391,6 +396,7 @@ export class Api {
       meetingName: data.meeting_info?.name ?? '',
       iceServers: iceServers(object(data, 'webrtc_config')),
       isHost: data.role === 'host' || data.role === 'co_host',
+      isOfApplication: data.meeting_info?.host?.startsWith('plenary-app:'),
       waits: data.status === 'waiting',
       canShareScreen: features?.screen_share === true,
       recognizesSpeech: features?.speech_recognition === true,
@@ -488,7 +494,7 @@ export class Api {
       this.#prefersAlternative = second !== this.server;
     // Prefer the first server's 503 to a rejection by the second, which lacks the cookie: a later retry may succeed.
     const answer = isUnavailable && REFUSED.includes(repeated?.status ?? 0) ? response : (repeated ?? response);
-    if (answer === undefined) throw new ApiError(0, 'UNREACHABLE', 'the server did not respond');
+    if (answer === undefined) throw new ApiError(0, 'UNREACHABLE', unreachable(this.server));
     return answer;
   }
 
@@ -506,6 +512,13 @@ export class Api {
   #needsCookie(server: string | undefined): boolean {
     return this.#usesCookie && this.userToken === undefined && server === this.server;
   }
+}
+
+/** Browsers report a refusal by CORS like a network failure. */
+function unreachable(server: string): string {
+  const origin = (globalThis.location as Location | undefined)?.origin;
+  const isForeign = origin !== undefined && /^https?:/u.test(server) && !server.startsWith(`${origin}/`);
+  return `the server did not respond${isForeign ? `, or its \`http.origins\` lacks ${origin}` : ''}`;
 }
 
 function pathInMeeting(meeting: string, path: string): string {

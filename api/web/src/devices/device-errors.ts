@@ -1,4 +1,5 @@
-// Explains to the user why a camera, microphone or screen can't be used, and how to fix it. Pure.
+// Explains to the user why a camera, microphone or screen can't be used, and how to fix it.
+import { isFramed } from '../storage/store';
 import { text } from '../text';
 
 export type DeviceKind = 'camera' | 'microphone';
@@ -16,12 +17,13 @@ export interface DeviceError {
 /** `error` is the error from `getUserMedia`, or undefined if the browser has no `mediaDevices`. */
 export function explainDeviceError(kind: DeviceKind, error: unknown, browser: string): DeviceError {
   const errors = text.deviceErrors;
-  if (!isNamed(error)) return { cause: errors.insecurePage(kind), fix: errors.useHttps };
+  const insecure = { cause: errors.insecurePage(kind), fix: errors.useHttps };
+  if (!isNamed(error)) return insecure;
   switch (error.name) {
     case 'NotAllowedError':
       // Chromium says "Permission denied by system" when the operating system refuses.
       if (/system/iu.test(error.message)) return { cause: errors.blockedBySystem(kind), fix: errors.allowInSystem };
-      return { cause: errors.blocked(kind), fix: howToAllow(browser) };
+      return { cause: errors.blocked(kind), fix: isFramed ? howToAllowInFrame(kind, browser) : howToAllow(browser) };
     case 'NotFoundError':
     case 'OverconstrainedError':
       return { cause: errors.notFound(kind), fix: errors.plugIn };
@@ -29,7 +31,7 @@ export function explainDeviceError(kind: DeviceKind, error: unknown, browser: st
     case 'AbortError':
       return { cause: errors.inUse(kind), fix: errors.closeOtherApps };
     case 'SecurityError':
-      return { cause: errors.insecurePage(kind), fix: errors.useHttps };
+      return insecure;
     default:
       return { cause: errors.failed(kind, error.name), fix: errors.chooseAnother };
   }
@@ -47,6 +49,14 @@ export function explainScreenError(error: unknown): DeviceError {
   // Chromium says "Could not start audio source".
   if (/audio/iu.test(message)) return { cause: errors.noSound, fix: errors.shareWithoutSound };
   return { cause: errors.failed(name), fix: errors.chooseAnother };
+}
+
+/** The error is the same whether the user or the parent page has refused. Only Chromium reveals which. */
+function howToAllowInFrame(kind: DeviceKind, browser: string): string {
+  const { featurePolicy } = document as { featurePolicy?: { allowsFeature(name: string): boolean } };
+  const [byUser, byParent] = [howToAllow(browser), text.deviceErrors.allowInParent];
+  if (featurePolicy === undefined) return `${byUser} ${byParent}`;
+  return featurePolicy.allowsFeature(kind) ? byUser : byParent;
 }
 
 function howToAllow(browser: string): string {

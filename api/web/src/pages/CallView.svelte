@@ -16,7 +16,6 @@
   import CallDevices from '../call/CallDevices.svelte';
   import CallHeader from '../call/CallHeader.svelte';
   import CallModes from '../call/CallModes.svelte';
-  import AloneCard from '../call/invitation/AloneCard.svelte';
   import { lacksCode } from '../call/late-code';
   import Notices from '../call/Notices.svelte';
   import OpenDialog from '../call/OpenDialog.svelte';
@@ -39,6 +38,7 @@
   import Reactions from '../features/reactions/Reactions.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { mayAddSlides } from '../features/whiteboards/decks';
+  import { linkSession } from '../rest/join-link';
   import { text } from '../text';
   import { brand } from '../ui/brand/brand.svelte';
   import { rescueFocus } from '../ui/keep-focus';
@@ -55,7 +55,7 @@
   let main: HTMLElement | undefined = $state();
   let noticesHeight = $state(0);
   const modes = $state({ width: 0, height: 0 });
-  let offersInvitation = $state(true);
+  let offersInvitation = $state(!linkSession);
   // `call` never changes during the life of this page.
   // svelte-ignore state_referenced_locally
   const layout = new StageLayout(call);
@@ -168,8 +168,8 @@
           </div>
           <div class="tiles" style:--covered="{isDocked ? 0 : noticesHeight}px" style:--modes="{cover.height}px">
             <Stage {call} {layout} {cover} />
-            {#if isAlone && offersInvitation && panel === undefined}
-              <AloneCard {call} onclose={() => (offersInvitation = false)} />
+            {#if parts && isAlone && offersInvitation && panel === undefined}
+              <parts.AloneCard {call} onclose={() => (offersInvitation = false)} />
             {/if}
             <!-- Beside a slide, reactions rise only over the people. -->
             <div

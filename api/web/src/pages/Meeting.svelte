@@ -6,13 +6,15 @@
 
   import type { Call } from '../call/call.svelte';
   import { DeviceSetup } from '../call/devices/setup';
+  import type { Embedded } from '../call/embedded.svelte';
+  import ExitLink from '../features/embedding/ExitLink.svelte';
   import { EncryptionState, provideEncryption } from '../features/encryption/encryption.svelte';
   import ChoosePerson from '../features/meetings/ChoosePerson.svelte';
   import { Entry } from '../features/meetings/entry.svelte';
   import { returningText } from '../features/participants/en';
   import { recordingText } from '../features/recordings/en';
   import { errorMessage } from '../rest/errors';
-  import { invitationIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
+  import { invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
   import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
   import { loadPrefs } from '../storage/prefs';
@@ -26,8 +28,14 @@
   import NotLoaded from './NotLoaded.svelte';
   import PreJoin from './PreJoin.svelte';
 
-  /** `isPersonalRoom`: the page's URL is that of a personal room, and leads to another meeting for each visit. */
-  let { meeting, isPersonalRoom = false }: { meeting: string; isPersonalRoom?: boolean } = $props();
+  interface Props {
+    meeting: string;
+    /** The page's URL is that of a personal room, and leads to another meeting for each visit. */
+    isPersonalRoom?: boolean;
+    embedded?: Embedded | undefined;
+  }
+
+  let { meeting, isPersonalRoom = false, embedded }: Props = $props();
 
   const devices = new DeviceSetup();
   const { media } = devices;
@@ -47,7 +55,7 @@
   let wasHost = $state(false);
   /** The call that a reload has interrupted, until this page has begun to rejoin it or has found that it can't. */
   // svelte-ignore state_referenced_locally
-  let interrupted = $state.raw(takeInterruptedCall(meeting));
+  let interrupted = $state.raw(embedded?.interrupted ?? takeInterruptedCall(meeting));
 
   /** Undefined until the call's code has loaded, which happens while the user looks at the preview. */
   let loaded = $state.raw<{ call: Call; CallView: typeof CallPage } | undefined>();
@@ -64,6 +72,7 @@
     setTimeout(() => (buildsView = true));
     const call = new Call(linkTo(location.origin, meeting), devices, encryption, api, { warmStandby });
     installDebug(call);
+    void checked.then(() => embedded?.follow(call, () => interrupted));
     loaded = { call, CallView };
     return call;
   });
@@ -72,7 +81,7 @@
     media.close();
   });
 
-  void entry.check();
+  const checked = entry.check();
   // Before `PreJoin` is created, which would rejoin.
   $effect.pre(() => {
     if (interrupted === undefined || entry.step === 'checking') return;
@@ -113,7 +122,8 @@
 
   async function forgetMe(): Promise<void> {
     if (api.person) await entry.forget(api.person);
-    location.assign(ROOT);
+    if (embedded) location.reload();
+    else location.assign(ROOT);
   }
 
   onMount(() => {
@@ -121,8 +131,11 @@
     // `mediaDevices` is undefined on pages without HTTPS.
     const mediaDevices = navigator.mediaDevices as MediaDevices | undefined;
     mediaDevices?.addEventListener('devicechange', devicesChanged);
+    // Only a frame still has its fragment.
+    const { hash } = location;
     const hasNewSecret = (): boolean =>
-      [invitationIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined);
+      location.hash !== hash &&
+      [invitationIn, joinTokenIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined);
     const pageHidden = ({ persisted }: PageTransitionEvent): void => {
       // A page in the back/forward cache could wake up much later, and a new link may be that of another person.
       if (persisted || hasNewSecret()) call?.dispose();
@@ -167,7 +180,7 @@
       {recordingText.all}
     </a>
   {/if}
-  <a class="button plain" href={ROOT}>{text.call.home}</a>
+  <ExitLink home={text.call.home} plain />
   {#if api.person}
     {@const words = returningText}
     <ConfirmButton
@@ -225,7 +238,7 @@
     {#if requests.error !== ''}<p class="failure error-text" role="alert">{requests.error}</p>{/if}
   </Message>
 {:else if entry.step === 'missing'}
-  <Message title={text.errors.MEETING_NOT_FOUND}><a class="button" href={ROOT}>{text.app.home}</a></Message>
+  <Message title={text.errors.MEETING_NOT_FOUND}><ExitLink /></Message>
 {:else if entry.hasEnded}
   <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>
     {#if call}{@render waysOn(call, true)}{/if}

@@ -17,6 +17,7 @@
   import JoinNotice from '../features/recordings/JoinNotice.svelte';
   import type StreamChoice from '../features/streams/StreamChoice.svelte';
   import { errorMessage } from '../rest/errors';
+  import { linkSession } from '../rest/join-link';
   import { signInLink } from '../rest/link';
   import { canResume, type InterruptedCall } from '../storage/interrupted-call';
   import { savePrefs } from '../storage/prefs';
@@ -88,7 +89,8 @@
   const isWaiting = $derived(
     waitsAgain || (joining && (call?.queue !== undefined || (call?.waitingFor !== undefined && !call.canStart))),
   );
-  const keepsName = $derived(preview?.participant?.keepsName === true || preview?.accountName !== undefined);
+  /** A host's rule fixes the name. That of a join link is fixed by its application instead. */
+  const keepsName = $derived(!linkSession && (preview?.participant?.keepsName ?? preview?.accountName !== undefined));
   const denied = $derived(preview?.denied ?? []);
   const joinsMuted = $derived(denied.includes('unmute') || denied.includes('join_unmuted'));
   /** The user joins a webinar's audience, which needs no devices. */
@@ -150,7 +152,8 @@
     const field = name === '' ? nameField : passwordField;
     (field ?? joinButton)?.focus({ focusVisible: field !== undefined } as FocusOptions);
     const allowed = { ...(joinsMuted && { micOn: false }), ...(denied.includes('camera') && { cameraOn: false }) };
-    const opening = isOffStage ? media.openLater() : media.open(interrupted?.devices ?? allowed);
+    const staysClosed = isOffStage || (interrupted !== undefined && interrupted.devices === undefined);
+    const opening = staysClosed ? media.openLater() : media.open(interrupted?.devices ?? allowed);
     const ready = Promise.allSettled([prepare(), opening]);
     if (isResuming) void resume(ready);
   });
@@ -185,7 +188,7 @@
       isEarly = false;
       loaded.expect(denied);
       await loaded.join(displayName, needsPassword ? password : undefined, { secondDevice });
-      savePrefs({ name: name.trim() });
+      if (!linkSession) savePrefs({ name: name.trim() });
     } catch (cause) {
       const { code } = cause as Partial<PlenaryError>;
       if (code === 'MEETING_ENDED' || code === 'meeting_ended') onended();
@@ -295,7 +298,7 @@
             autocomplete="name"
             maxlength="80"
             placeholder={text.profile.namePlaceholder}
-            readonly={keepsName}
+            readonly={keepsName || linkSession !== undefined}
             aria-describedby={keepsName ? 'name-hint' : undefined}
             data-testid="name"
           />

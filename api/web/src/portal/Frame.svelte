@@ -3,6 +3,7 @@
   import { onMount, type Snippet } from 'svelte';
 
   import { ignoreFailedRequest } from '../rest/errors';
+  import { linkSession } from '../rest/join-link';
   import Layout from './Layout.svelte';
   import type { Section } from './sections';
   import { knownSession, type Session } from './session';
@@ -19,6 +20,8 @@
   let isVisitor = $state(false);
 
   onMount(async () => {
+    // The browser's account may be another person's, and signing in would not change what the page shows.
+    if (linkSession) return;
     session = (await knownSession().catch(ignoreFailedRequest)) ?? undefined;
     isVisitor = session === undefined;
   });

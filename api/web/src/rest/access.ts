@@ -4,7 +4,9 @@ import { Api, ApiError, type JoinRequest, type MeetingAccess } from '@plenary/cl
 import { forgetUserToken, loadUserToken, rememberSecret } from '../storage/prefs';
 import { loadChoice, rememberPerson, saveChoice, type Choice, type Person } from '../storage/remembered';
 import { saveKeyOfLink } from '../storage/secrets';
+import { isFramed } from '../storage/store';
 import { developmentToken, signInForDevelopment } from './development';
+import { isInApplication, linkSession, saveLinkSession } from './join-link';
 import { invitationIn, isPersonalInvitation, ROOT, routeOf, userTokenIn } from './link';
 
 export class PageApi extends Api {
@@ -38,6 +40,8 @@ export class PageApi extends Api {
       const tokenRejected =
         error instanceof ApiError && error.status === 401 && error.code !== 'INVALID_MEETING_PASSWORD';
       if (!tokenRejected || this.userToken === undefined) throw error;
+      // The user of a join link must not become a guest, or whoever is signed in to this browser.
+      if (this.userToken === linkSession?.token) throw new ApiError(401, 'LINK_EXPIRED', error.message);
       forgetUserToken(this.userToken);
       this.userToken = undefined;
       return send();
@@ -50,7 +54,8 @@ export function openApi(meeting: string): PageApi {
   const link = { invitation: invitationIn(location.hash), token: userTokenIn(location.hash) };
   // A personal link takes precedence over remembered people.
   const isPersonal = isPersonalInvitation(link.invitation) || link.token !== undefined;
-  const person = isPersonal ? null : loadChoice(meeting);
+  if (isPersonal) saveLinkSession(meeting, undefined);
+  const person = isPersonal || linkSession ? null : loadChoice(meeting);
   // A personal invitation bypasses the password too, so a host's link must not replace it.
   const isKept = !isPersonal && isPersonalInvitation(rememberSecret('invitation', meeting, undefined));
   const invitation = rememberSecret('invitation', meeting, isKept ? undefined : link.invitation);
@@ -58,11 +63,13 @@ export function openApi(meeting: string): PageApi {
   if (link.token !== undefined) void signInForDevelopment(link.token);
   const isCall = route.page === 'meeting' || route.page === 'code';
   const ownToken = loadUserToken() ?? (isCall ? undefined : developmentToken());
-  const userToken = rememberSecret('token', meeting, link.token) ?? (person ? undefined : ownToken);
+  const userToken =
+    linkSession?.token ?? rememberSecret('token', meeting, link.token) ?? (person ? undefined : ownToken);
   saveKeyOfLink(meeting, location.hash, route.page === 'code' ? route.code : undefined);
   // Remove the secrets from the address bar, so that users don't pass them on with the link or on a shared screen.
-  if (location.hash !== '') history.replaceState(history.state, '', location.pathname + location.search);
-  const api = new PageApi(ROOT, { userToken, invitation, usesCookie: true });
+  // A frame has no address bar, and may have no other place for them.
+  if (location.hash !== '' && !isFramed) history.replaceState(history.state, '', location.pathname + location.search);
+  const api = new PageApi(ROOT, { userToken, invitation, usesCookie: !isInApplication() });
   if (person !== undefined) api.become(meeting, person);
   return api;
 }

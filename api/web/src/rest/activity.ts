@@ -3,6 +3,7 @@ import type { Api, Meeting } from '@plenary/client';
 
 import { attempt, inBrowser, inTab } from '../storage/store';
 import { ignoreFailedRequest } from './errors';
+import { linkSession } from './join-link';
 
 const KEY = 'plenary.renewed';
 const IN_CALL_MS = 60_000;
@@ -31,6 +32,8 @@ export async function reportActivity(api: Api): Promise<number | null> {
 
 /** Counts a call as activity, and so the wait for it. People who wait don't get the meeting's settings. */
 export function staySignedIn(meeting: Meeting, api: Api): void {
+  // The session of a join link has no idle sign-out.
+  if (linkSession) return;
   let timer: ReturnType<typeof setInterval> | undefined;
   let quietUntil = 0;
   const report = (): void => {

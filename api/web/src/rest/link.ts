@@ -37,13 +37,13 @@ export function codeIn(text: string): string | undefined {
   return parseCode(text) ?? parseCode(/\b[a-z]{3}-[a-z]{4}-[a-z]{3}\b/iu.exec(text)?.[0] ?? '');
 }
 
-/** The fragment of a pasted link, with its `#`: an invitation, a user token or a key. Empty if there is none. */
+/** The fragment of a pasted link, with its `#`: an invitation, a token or a key. Empty if there is none. */
 export function secretIn(text: string): string {
-  return /#(?:invitation|token|key)=\S*/u.exec(text)?.[0] ?? '';
+  return /#(?:invitation|token|link|key)=\S*/u.exec(text)?.[0] ?? '';
 }
 
 export type Route =
-  | { page: 'landing' | 'past' | 'all-recordings' | 'account' | 'reset' }
+  | { page: 'landing' | 'past' | 'all-recordings' | 'account' | 'reset' | 'lti' | 'lti-login' }
   | { page: 'meeting' | 'details' | 'recap'; meeting: string }
   /** A meeting or a personal room, by its short code. */
   | { page: 'code'; code: string }
@@ -66,6 +66,8 @@ const FIXED: Partial<Record<string, Route>> = {
   '/account': { page: 'account' },
   '/login': { page: 'login', invitation: undefined },
   '/reset': { page: 'reset' },
+  '/lti': { page: 'lti' },
+  '/lti/login': { page: 'lti-login' },
   '/admin': { page: 'administration', section: '' },
   '/webhooks': { page: 'administration', section: 'webhooks' },
 };
@@ -114,6 +116,11 @@ function tokenIn(name: string, hash: string): string | undefined {
 /** The user token in the fragment of a link that was made for one user. It signs them in to this meeting. */
 export function userTokenIn(hash: string): string | undefined {
   return tokenIn('token', hash);
+}
+
+/** The token of an application's join link. It is empty if the link is damaged, which must not make the user a guest. */
+export function joinTokenIn(hash: string): string | undefined {
+  return hash.startsWith('#link=') ? (tokenIn('link', hash) ?? '') : undefined;
 }
 
 /** Rewrites a URL to this page's origin, since the page may not load media from other origins. */

@@ -1,16 +1,24 @@
 // The browser's storage. It can be disabled, full or damaged, in which case reads find nothing and writes do nothing.
 
+/** Whether another page embeds this one. */
+export const isFramed = globalThis.top !== globalThis.self;
+
+/** A frame on the same site shares the storage of ordinary tabs, but must not act as the people who used those. */
+const PREFIX = isFramed ? 'frame.' : '';
+
 class Store {
   /** Even reading the global variable throws if storage is disabled. */
   constructor(private readonly open: () => Storage) {}
 
   get(key: string): string | undefined {
-    return attempt(() => this.open().getItem(key)) ?? undefined;
+    return attempt(() => this.open().getItem(PREFIX + key)) ?? undefined;
   }
 
   /** `undefined` removes the key. */
   set(key: string, value: string | undefined): void {
-    attempt(() => (value === undefined ? this.open().removeItem(key) : this.open().setItem(key, value)));
+    attempt(() =>
+      value === undefined ? this.open().removeItem(PREFIX + key) : this.open().setItem(PREFIX + key, value),
+    );
   }
 
   getJson(key: string): unknown {
@@ -22,7 +30,8 @@ class Store {
   }
 
   removeIf(matches: (key: string) => boolean): void {
-    for (const key of attempt(() => Object.keys(this.open())) ?? []) if (matches(key)) this.set(key, undefined);
+    const own = attempt(() => Object.keys(this.open()))?.filter((key) => key.startsWith(PREFIX)) ?? [];
+    for (const key of own.map((key) => key.slice(PREFIX.length))) if (matches(key)) this.set(key, undefined);
   }
 }
 

@@ -8,7 +8,7 @@
   };
   const restore = () => {
     try {
-      apply(JSON.parse(localStorage.getItem('plenary.prefs')).theme);
+      apply(JSON.parse(localStorage.getItem(`${top === self ? '' : 'frame.'}plenary.prefs`)).theme);
     } catch {
       // Nothing is stored, or storage is disabled.
       apply();

@@ -92,6 +92,8 @@ export const enDevices = {
     pausedBySystem: (device: Device) => `${DEVICE[device]} paused by the system.`,
     endOtherUse: 'End your phone call, close other apps that are using it, or check its switch.',
     insecurePage: (device: Device) => `This page can't use your ${device}.`,
+    allowInParent:
+      'The site that embeds this meeting must permit it, with allow="camera; microphone" and in its Permissions-Policy.',
     useHttps: 'Open the meeting with a link that starts with https.',
     failed: (device: Device, error: string) => `Can't start your ${device} (${error}).`,
     chooseAnother: 'Try again, or choose another one.',

@@ -15,6 +15,7 @@ export const enErrors = {
     INVALID_MEETING_PASSWORD: 'Wrong meeting password. Try again.',
     INVALID_TOKEN: 'Your sign-in or link is no longer valid. Sign in again, or ask for a new link.',
     ISSUER_UNAVAILABLE: "The identity provider can't be reached. Try again later, or contact your administrator.",
+    LINK_EXPIRED: 'This link is no longer valid. Open the meeting again from the application that sent you here.',
     MEETING_ENDED: 'This meeting has ended.',
     MEETING_FULL: 'This meeting is full. Try again later.',
     MEETING_LIVE: 'This meeting is in progress. End it first.',

@@ -5,6 +5,7 @@
 
   import { developmentToken } from '../rest/development';
   import { errorMessage } from '../rest/errors';
+  import { linkSession } from '../rest/join-link';
   import { ROOT } from '../rest/link';
   import { loadPrefs, savePrefs } from '../storage/prefs';
   import { language, text } from '../text';
@@ -21,7 +22,7 @@
 
   function choose(tag: string): void {
     [chosen, error] = [tag, ''];
-    const hasAccount = loadPrefs().account !== '';
+    const hasAccount = loadPrefs().account !== '' && !linkSession;
     savePrefs({ chosenLanguage: tag, language: hasAccount ? tag : '' });
     // Arrow keys change a closed list several times, and the last choice must arrive last.
     if (hasAccount) saving = saving.then(() => saveInAccount(tag));

@@ -10,6 +10,7 @@ import { recordingText } from '../../features/recordings/en';
 import { streamsText } from '../../features/streams/en';
 import { mayAddSlides } from '../../features/whiteboards/decks';
 import { whiteboardsText } from '../../features/whiteboards/en';
+import { linkSession } from '../../rest/join-link';
 import { text } from '../../text';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
@@ -38,7 +39,7 @@ export function moreEntries(call: Call): MoreEntries {
   return {
     tools: offered([
       { name: 'away', icon: 'clock', label: isAway(roster.self) ? awayText.back : awayText.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
-      { name: 'invite', icon: 'link', label: text.invitation.title, run: open('invitation') },
+      { name: 'invite', icon: 'link', label: text.invitation.title, when: !linkSession, run: open('invitation') },
       { name: 'recording', icon: 'record', label: recordingText.title, shortcut: 'O', when: hasRecording, run: open('recording') },
       { name: 'stream', icon: 'globe', label: streamsText.title, when: canStream || call.liveStream.current !== undefined, run: open('stream') },
       { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },

@@ -12,7 +12,7 @@ export function closeOnBack(close: () => void): () => void {
   void removal.then(() => {
     if (stop.signal.aborted) return;
     // A reload keeps the entry.
-    if (!hasEntry()) history.pushState({ panel: true }, '');
+    if (!hasEntry()) history.pushState({ ...history.state, panel: true }, '');
     addEventListener('popstate', close, { signal: stop.signal });
     isListening = true;
   });

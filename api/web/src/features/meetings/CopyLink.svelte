@@ -1,5 +1,6 @@
 <script lang="ts">
-  // Copies the meeting link.
+  // Copies the meeting link. An application invites people itself, so the users of its join links don't get this.
+  import { linkSession } from '../../rest/join-link';
   import { text } from '../../text';
   import { Copier } from '../../ui/copier.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -10,9 +11,15 @@
   const label = $derived(copier.isCopied ? text.call.linkCopied : text.call.copyLink);
 </script>
 
-<button type="button" class="framed" data-testid="copy-link" aria-label={label} onclick={() => void copier.copy(link)}>
-  <Icon name={copier.isCopied ? 'check' : 'link'} size={20} /><span>{label}</span>
-</button>
+{#if !linkSession}<button
+    type="button"
+    class="framed"
+    data-testid="copy-link"
+    aria-label={label}
+    onclick={() => void copier.copy(link)}
+  >
+    <Icon name={copier.isCopied ? 'check' : 'link'} size={20} /><span>{label}</span>
+  </button>{/if}
 
 <style>
   button {

@@ -1,6 +1,7 @@
 // The reactive state of recordings in a call: status, consent and problems.
 import { Recordings, type ConsentList, type ConsentName, type Meeting, type RecordingInfo } from '@plenary/client';
 
+import { openTab } from '../../rest/join-link';
 import type { Notices } from '../../ui/notices.svelte';
 import { recordingText } from './en';
 import { problemOf, recordingChange } from './recording-changes';
@@ -21,6 +22,8 @@ export class RecordingState {
   problem = $state<string | undefined>();
   /** A host has asked the user for consent again. */
   isAskedAgain = $state(false);
+  /** A learning platform expects one recording per meeting, so a stop in the main room only pauses it. */
+  endsWithMeeting = $state(false);
   /** The server needs the user's answer to the consent request. */
   #isNeeded = $state(false);
   /** The answer is being sent. */
@@ -59,8 +62,7 @@ export class RecordingState {
   /** Opens a recording's page in a new tab. */
   open(recording?: string): void {
     this.keepAccess();
-    // Keep the opener, so that the new tab gets a copy of this tab's session storage.
-    open(this.pageOf(recording));
+    openTab(this.pageOf(recording));
   }
 
   /** Sets the answer to send after joining. */

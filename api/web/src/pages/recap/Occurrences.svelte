@@ -8,6 +8,7 @@
   import { saverFor } from '../../portal/downloads';
   import Empty from '../../portal/Empty.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
+  import { linkSession } from '../../rest/join-link';
   import { linkTo } from '../../rest/link';
   import { range } from '../../text/time';
   import Icon from '../../ui/Icon.svelte';
@@ -23,7 +24,7 @@
   const { occurrence, isExact } = $derived(occurrenceAt(occurrences, query.get('at')));
   const place = $derived(occurrence === undefined ? 0 : occurrences.indexOf(occurrence));
   const link = $derived(linkTo(location.origin, meeting));
-  const isSignedIn = $derived(entry.isKnown && !entry.api.person);
+  const isSignedIn = $derived(entry.isKnown && !entry.api.person && !linkSession);
 
   const timeOf = (one: HeldOccurrence): string => range(one.started_at, one.ended_at);
 

@@ -238,6 +238,8 @@ export const call: CallTexts = {
     endOtherUse:
       'Beenden Sie Ihr Telefonat, schließen Sie andere Apps, die das Gerät verwenden, oder prüfen Sie seinen Schalter.',
     insecurePage: (device) => `Diese Seite kann ${YOUR_DEVICE[device]} nicht verwenden.`,
+    allowInParent:
+      'Die Website, die dieses Meeting einbettet, muss den Zugriff mit allow="camera; microphone" und in ihrer Permissions-Policy erlauben.',
     useHttps: 'Öffnen Sie das Meeting über einen Link, der mit https beginnt.',
     failed: (device, error) => `${YOUR_DEVICE[device]} lässt sich nicht starten (${error}).`,
     chooseAnother: 'Versuchen Sie es erneut oder wählen Sie ein anderes Gerät.',
@@ -1027,6 +1029,7 @@ export const call: CallTexts = {
       paused: 'Die Aufzeichnung ist pausiert.',
       start: 'Aufzeichnung starten',
       notAllowed: 'Ihre Organisation erlaubt Ihnen keine Aufzeichnung.',
+      endsWithMeeting: 'Die Aufzeichnung endet mit dem Meeting.',
       startHint:
         'Alle werden um Zustimmung gebeten. Aufgezeichnet wird nur, wer zustimmt. Mit dem Start der Aufzeichnung stimmen Sie selbst zu.',
       pause: 'Pausieren',
@@ -1251,6 +1254,12 @@ export const call: CallTexts = {
     screenContent: 'Geteilten Bildschirm optimieren für',
     screenContents: { text: 'Scharfen Text', motion: 'Flüssige Bewegung' },
   },
+  embedding: {
+    back: 'Zurück zur Anwendung',
+    notOpened: 'Dieses Meeting kann nicht geöffnet werden',
+    devicesOff: 'Mikrofon und Kamera sind nach dem Neuladen aus',
+  },
+
   errors: {
     ACCESS_DENIED: 'Sie können an diesem Meeting nicht teilnehmen. Bitten Sie den Host um eine Einladung.',
     ACCOUNT_NOT_FOUND: 'Dieses Konto existiert nicht mehr. Laden Sie die Seite neu.',
@@ -1285,6 +1294,8 @@ export const call: CallTexts = {
     ISSUER_UNAVAILABLE:
       'Der Identitätsanbieter ist nicht erreichbar. Versuchen Sie es später erneut oder wenden Sie sich an Ihren Administrator.',
     LAST_HOST: 'Ein Meeting braucht einen Host. Machen Sie zuerst eine andere Person zum Host.',
+    LINK_EXPIRED:
+      'Dieser Link ist nicht mehr gültig. Öffnen Sie das Meeting erneut in der Anwendung, aus der Sie gekommen sind.',
     MEETING_ENDED: 'Dieses Meeting ist beendet.',
     MEETING_FULL: 'Dieses Meeting ist voll. Versuchen Sie es später erneut.',
     MEETING_LIVE: 'Dieses Meeting läuft noch. Beenden Sie es zuerst.',
@@ -1358,6 +1369,23 @@ export const call: CallTexts = {
 };
 
 export const portal: PortalTexts = {
+  lti: {
+    untitled: 'Meeting',
+    ownWindow: 'Das Meeting braucht ein eigenes Fenster',
+    openWindow: 'In neuem Fenster öffnen',
+    notOpened: 'Die Aktivität konnte nicht geöffnet werden',
+    openAgain:
+      'Kehren Sie zu Ihrem Kurs zurück und öffnen Sie sie erneut. Wenn das nicht hilft, wenden Sie sich an Ihren Administrator.',
+    running: 'Das Meeting hat begonnen.',
+    notStarted: 'Das Meeting hat noch nicht begonnen. Lernende können teilnehmen, sobald Sie es starten.',
+    waiting: 'Das Meeting hat noch nicht begonnen. Sie können hier teilnehmen, sobald eine Lehrkraft es startet.',
+    start: 'Meeting starten',
+    join: 'Teilnehmen',
+    recordings: 'Aufzeichnungen',
+    noRecordings: 'Es gibt noch keine Aufzeichnungen.',
+    published: 'Für Lernende sichtbar',
+    onlyInstructors: 'Nur für Lehrkräfte',
+  },
   administration: {
     title: 'Verwaltung',
     section: 'Bereich',
@@ -1474,6 +1502,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Persönliche Räume',
       'branding.': 'Branding',
       'key.': 'API-Schlüssel',
+      'join_link.': 'Teilnahmelinks',
+      'embedding.': 'Einbettung',
       'livekit_key.': 'LiveKit-Schlüssel',
       'agent.': 'Agenten',
       'webhook.': 'Webhooks',
@@ -1578,6 +1608,8 @@ export const portal: PortalTexts = {
       'branding.update': 'Branding geändert',
       'key.create': 'API-Schlüssel erstellt',
       'key.revoke': 'API-Schlüssel widerrufen',
+      'join_link.create': 'Teilnahmelink erstellt',
+      'embedding.update': 'Websites geändert, die Anrufe einbetten dürfen',
       'livekit_key.create': 'LiveKit-Schlüssel erstellt',
       'livekit_key.revoke': 'LiveKit-Schlüssel widerrufen',
       'agent.dispatch': 'Agenten in ein Meeting geschickt',
@@ -1843,6 +1875,45 @@ export const portal: PortalTexts = {
       download: 'Links herunterladen (CSV)',
     },
   },
+  integrations: {
+    title: 'Integrationen',
+    intro: 'Starten Sie Meetings aus Ihrer Lernplattform, oder zeigen Sie Anrufe in Ihren eigenen Websites.',
+    none: 'Noch keine Plattformen',
+    add: 'Plattform hinzufügen',
+    bigbluebutton: {
+      title: 'BigBlueButton-API',
+      intro:
+        'Für Moodle, Canvas, Greenlight und Nextcloud. Tragen Sie diese URL und ein Secret in deren BigBlueButton-Einstellungen ein.',
+      url: 'Server-URL',
+      create: 'Secret erstellen',
+      secret: (name) => `Shared Secret für ${name}`,
+      secretHint: 'Kopieren Sie dieses Secret jetzt. Es wird nicht noch einmal angezeigt.',
+      switching:
+        'Nach dem Wechsel zeigt die Plattform die Aufzeichnungen ihres bisherigen BigBlueButton-Servers nicht mehr an.',
+    },
+    lti: {
+      title: 'LTI 1.3',
+      intro:
+        'Für Blackboard, Brightspace und Open edX. Legen Sie dort zuerst ein Tool mit diesen URLs an. Fügen Sie die Plattform dann hier mit den Werten hinzu, die sie Ihnen anzeigt.',
+      login: 'Anmelde-URL',
+      launch: 'Start- und Weiterleitungs-URL',
+      create: 'Registrieren',
+      issuer: 'Aussteller (Plattform-ID)',
+      client_id: 'Client-ID',
+      deployment_ids: 'Deployment-IDs, durch Kommas getrennt',
+      authorization_url: 'URL für Authentifizierungsanfragen',
+      jwks_url: 'URL der öffentlichen Schlüssel (JWKS)',
+    },
+    origins: {
+      title: 'Einbettung',
+      intro: 'Diese Websites dürfen Anrufe in ihren Seiten zeigen. Fügen Sie nur Websites hinzu, denen Sie vertrauen.',
+      none: 'Noch darf keine Website Anrufe einbetten',
+      origin: 'Origin der Website',
+      add: 'Erlauben',
+      remove: 'Entfernen',
+      removeQuestion: (origin) => `${origin} kann dann keine Anrufe mehr einbetten.`,
+    },
+  },
   keys: {
     intro: 'Mit einem API-Schlüssel kann eine Anwendung, etwa Ihre Lernplattform, Meetings erstellen und verwalten.',
     none: 'Noch keine API-Schlüssel',
@@ -1852,6 +1923,10 @@ export const portal: PortalTexts = {
     create: 'Schlüssel erstellen',
     name: 'Name',
     namePlaceholder: 'Die Anwendung, die ihn verwendet',
+    application: 'Anwendungs-ID',
+    optionalApplication: 'Anwendungs-ID (optional, nötig für Teilnahmelinks)',
+    applicationHint:
+      'Wählen Sie eine ID aus Kleinbuchstaben, Ziffern, Punkten, Binde- und Unterstrichen. Schlüssel mit derselben ID teilen sich Benutzer, Meetings und Aufzeichnungen. Verwenden Sie sie daher nur erneut, um einen Schlüssel zu ersetzen.',
     actsAs: 'Handelt als',
     actsAsPlaceholder: 'Eigener Benutzer, oder Person suchen',
     itself: 'Eigener Benutzer',
@@ -2723,7 +2798,7 @@ export const portal: PortalTexts = {
       title: (name) => `Rolle von ${name} ändern`,
       fromProvider: 'Diese Rolle stammt von Ihrem Identitätsanbieter. Ändern Sie sie dort.',
       demotion:
-        'Die Person verliert ihre Rechte sofort. Von ihr erstellte API-Schlüssel, Webhooks und Einladungen funktionieren weiter.',
+        'Die Person verliert ihre Rechte sofort. Von ihr erstellte API-Schlüssel und Einladungen werden gesperrt, ihre Webhooks deaktiviert.',
       last: 'Dies ist der letzte Administrator mit einem Konto. Machen Sie zuerst eine andere Person zum Administrator.',
       save: 'Speichern',
       done: (name) => `Die Rolle von ${name} wurde geändert.`,
@@ -3018,6 +3093,8 @@ export const portal: PortalTexts = {
     },
   },
   shares: {
+    linkExpired: 'Dieser Link ist abgelaufen',
+    linkExpiredHint: 'Öffnen Sie die Aufzeichnung erneut in Ihrem Kurs.',
     share: 'Teilen',
     shared: 'Geteilt',
     title: 'Aufzeichnung teilen',
@@ -3279,6 +3356,14 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `Die Einladung auf die Bühne an ${name} wurde abgelehnt oder zurückgezogen.`,
     stage: 'Auf der Bühne',
     attendees: (count) => `Teilnehmer (${number(count)})`,
+  },
+  platformRoom: {
+    welcome: 'Begrüßung',
+    unsupported: 'Ihre Lernplattform hat Einstellungen angefordert, die in diesem Meeting nicht gelten:',
+    added: 'Folien aus Ihrer Lernplattform wurden hinzugefügt:',
+    failed: (name) => `${name} konnte nicht als Folien hinzugefügt werden.`,
+    addYourself: 'Fügen Sie die Datei selbst als PDF hinzu.',
+    retry: 'Erneut versuchen',
   },
   slides: {
     choose: 'PDF auswählen',

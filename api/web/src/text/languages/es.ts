@@ -225,6 +225,8 @@ export const call: CallTexts = {
     endOtherUse:
       'Termine la llamada telefónica, cierre otras aplicaciones que usen el dispositivo o revise su interruptor.',
     insecurePage: (device) => `Esta página no puede usar ${THE_DEVICE[device]}.`,
+    allowInParent:
+      'El sitio que inserta esta reunión debe permitir el acceso con allow="camera; microphone" y en su Permissions-Policy.',
     useHttps: 'Abra la reunión con un enlace que empiece por https.',
     failed: (device, error) => `No se puede iniciar ${THE_DEVICE[device]} (${error}).`,
     chooseAnother: 'Vuelva a intentarlo o elija otro dispositivo.',
@@ -1008,6 +1010,7 @@ export const call: CallTexts = {
       paused: 'La grabación está en pausa.',
       start: 'Iniciar grabación',
       notAllowed: 'Su organización no le permite grabar.',
+      endsWithMeeting: 'La grabación termina con la reunión.',
       startHint:
         'Se pide el consentimiento de todos y solo se graba a quienes aceptan. Al iniciar la grabación, usted acepta que se le grabe.',
       pause: 'Pausar',
@@ -1230,6 +1233,12 @@ export const call: CallTexts = {
     screenContent: 'Optimizar la pantalla compartida para',
     screenContents: { text: 'Texto nítido', motion: 'Movimiento fluido' },
   },
+  embedding: {
+    back: 'Volver a la aplicación',
+    notOpened: 'No se puede abrir esta reunión',
+    devicesOff: 'El micrófono y la cámara están desactivados tras la recarga',
+  },
+
   errors: {
     ACCESS_DENIED: 'No puede unirse a esta reunión. Pida una invitación al anfitrión.',
     ACCOUNT_NOT_FOUND: 'Esta cuenta ya no existe. Recargue la página.',
@@ -1259,6 +1268,7 @@ export const call: CallTexts = {
     ISSUER_UNAVAILABLE:
       'No se puede conectar con el proveedor de identidad. Inténtelo más tarde o consulte a su administrador.',
     LAST_HOST: 'La reunión necesita un anfitrión. Asigne antes ese rol a otra persona.',
+    LINK_EXPIRED: 'Este enlace ya no es válido. Vuelva a abrir la reunión desde la aplicación de origen.',
     MEETING_ENDED: 'Esta reunión ha finalizado.',
     MEETING_FULL: 'Esta reunión está llena. Inténtelo más tarde.',
     MEETING_LIVE: 'Esta reunión está en curso. Finalícela primero.',
@@ -1359,6 +1369,22 @@ const UNITS = {
 };
 
 export const portal: PortalTexts = {
+  lti: {
+    untitled: 'Reunión',
+    ownWindow: 'La reunión necesita su propia ventana',
+    openWindow: 'Abrir en una ventana nueva',
+    notOpened: 'No se pudo abrir la actividad',
+    openAgain: 'Vuelva a su curso y ábrala de nuevo. Si no funciona, avise a su administrador.',
+    running: 'La reunión ha comenzado.',
+    notStarted: 'La reunión no ha comenzado. Los estudiantes podrán unirse cuando usted la inicie.',
+    waiting: 'La reunión no ha comenzado. Podrá unirse aquí en cuanto un docente la inicie.',
+    start: 'Iniciar reunión',
+    join: 'Unirse',
+    recordings: 'Grabaciones',
+    noRecordings: 'Aún no hay grabaciones.',
+    published: 'Visible para estudiantes',
+    onlyInstructors: 'Solo para docentes',
+  },
   administration: {
     title: 'Administración',
     section: 'Sección',
@@ -1473,6 +1499,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salas personales',
       'branding.': 'Marca',
       'key.': 'Claves de API',
+      'join_link.': 'Enlaces de acceso',
+      'embedding.': 'Inserción',
       'livekit_key.': 'Claves de LiveKit',
       'agent.': 'Agentes',
       'webhook.': 'Webhooks',
@@ -1577,6 +1605,8 @@ export const portal: PortalTexts = {
       'branding.update': 'Cambió la marca',
       'key.create': 'Creó una clave de API',
       'key.revoke': 'Revocó una clave de API',
+      'join_link.create': 'Creó un enlace de acceso',
+      'embedding.update': 'Cambió los sitios que pueden insertar llamadas',
       'livekit_key.create': 'Creó una clave de LiveKit',
       'livekit_key.revoke': 'Revocó una clave de LiveKit',
       'agent.dispatch': 'Envió un agente a una reunión',
@@ -1846,6 +1876,45 @@ export const portal: PortalTexts = {
       download: 'Descargar los enlaces (CSV)',
     },
   },
+  integrations: {
+    title: 'Integraciones',
+    intro: 'Inicie reuniones desde su plataforma educativa o muestre llamadas en sus propios sitios.',
+    none: 'Aún no hay plataformas',
+    add: 'Agregar plataforma',
+    bigbluebutton: {
+      title: 'API de BigBlueButton',
+      intro:
+        'Para Moodle, Canvas, Greenlight y Nextcloud. Escriba esta URL y un secreto en su configuración de BigBlueButton.',
+      url: 'URL del servidor',
+      create: 'Crear secreto',
+      secret: (name) => `Secreto compartido para ${name}`,
+      secretHint: 'Copie este secreto ahora. No se volverá a mostrar.',
+      switching:
+        'Tras el cambio, la plataforma ya no mostrará las grabaciones de su servidor de BigBlueButton anterior.',
+    },
+    lti: {
+      title: 'LTI 1.3',
+      intro:
+        'Para Blackboard, Brightspace y Open edX. Primero agregue allí una herramienta con estas URL. Luego agregue aquí la plataforma con los valores que le muestre.',
+      login: 'URL de inicio de sesión',
+      launch: 'URL de lanzamiento y redirección',
+      create: 'Registrar',
+      issuer: 'Emisor (ID de plataforma)',
+      client_id: 'ID de cliente',
+      deployment_ids: 'ID de implementación, separados por comas',
+      authorization_url: 'URL de solicitud de autenticación',
+      jwks_url: 'URL de claves públicas (JWKS)',
+    },
+    origins: {
+      title: 'Inserción',
+      intro: 'Estos sitios pueden mostrar llamadas en sus páginas. Agregue solo sitios de confianza.',
+      none: 'Ningún sitio puede insertar llamadas todavía',
+      origin: 'Origen del sitio',
+      add: 'Permitir',
+      remove: 'Quitar',
+      removeQuestion: (origin) => `${origin} ya no podrá insertar llamadas.`,
+    },
+  },
   keys: {
     intro: 'Una clave de API permite que una aplicación, como su plataforma educativa, cree y administre reuniones.',
     none: 'Aún no hay claves de API',
@@ -1854,6 +1923,10 @@ export const portal: PortalTexts = {
     create: 'Crear clave',
     name: 'Nombre',
     namePlaceholder: 'La aplicación que la usa',
+    application: 'ID de aplicación',
+    optionalApplication: 'ID de aplicación (opcional, necesario para enlaces de acceso)',
+    applicationHint:
+      'Elija un ID con minúsculas, dígitos, puntos, guiones y guiones bajos. Las claves con el mismo ID comparten usuarios, reuniones y grabaciones, así que reutilícelo solo para reemplazar una clave.',
     actsAs: 'Actúa como',
     actsAsPlaceholder: 'Usuario propio, o busque a una persona',
     itself: 'Usuario propio',
@@ -2714,7 +2787,7 @@ export const portal: PortalTexts = {
       title: (name) => `Cambiar el rol de ${name}`,
       fromProvider: 'Este rol proviene de su proveedor de identidad. Cámbielo allí.',
       demotion:
-        'Esta persona perderá sus permisos de inmediato. Las claves de API, los webhooks y las invitaciones que creó seguirán funcionando.',
+        'Esta persona perderá sus permisos de inmediato. Las claves de API y las invitaciones que creó se suspenderán, y sus webhooks se desactivarán.',
       last: 'Es el último administrador con cuenta. Asigne antes ese rol a otra persona.',
       save: 'Guardar',
       done: (name) => `Se cambió el rol de ${name}.`,
@@ -3013,6 +3086,8 @@ export const portal: PortalTexts = {
     },
   },
   shares: {
+    linkExpired: 'Este enlace ha caducado',
+    linkExpiredHint: 'Vuelva a abrir la grabación desde su curso.',
     share: 'Compartir',
     shared: 'Compartida',
     title: 'Compartir grabación',
@@ -3281,6 +3356,14 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `La invitación al escenario para ${name} se rechazó o se retiró.`,
     stage: 'En el escenario',
     attendees: (count) => `Asistentes (${number(count)})`,
+  },
+  platformRoom: {
+    welcome: 'Mensaje de bienvenida',
+    unsupported: 'Su plataforma educativa solicitó ajustes que no se aplican en esta reunión:',
+    added: 'Se agregaron diapositivas de su plataforma educativa:',
+    failed: (name) => `No se pudo agregar ${name} como diapositivas.`,
+    addYourself: 'Agregue usted el archivo como PDF.',
+    retry: 'Reintentar',
   },
   slides: {
     choose: 'Elegir un PDF',

@@ -256,6 +256,8 @@ export const call: CallTexts = {
     endOtherUse:
       'Terminez votre appel téléphonique, fermez les autres applications qui l’utilisent ou vérifiez son interrupteur.',
     insecurePage: (device) => `Cette page ne peut pas utiliser ${YOUR_DEVICE[device]}.`,
+    allowInParent:
+      'Le site qui intègre cette réunion doit autoriser l’accès avec allow="camera; microphone" et dans sa Permissions-Policy.',
     useHttps: 'Ouvrez la réunion avec un lien commençant par https.',
     failed: (device, error) => `Impossible de démarrer ${YOUR_DEVICE[device]} (${error}).`,
     chooseAnother: 'Réessayez ou choisissez un autre appareil.',
@@ -1054,6 +1056,7 @@ export const call: CallTexts = {
       paused: 'L’enregistrement est en pause.',
       start: 'Démarrer l’enregistrement',
       notAllowed: 'Votre organisation ne vous autorise pas à enregistrer.',
+      endsWithMeeting: 'L’enregistrement se termine avec la réunion.',
       startHint:
         'Le consentement de chacun est demandé, et seules les personnes qui acceptent sont enregistrées. En démarrant l’enregistrement, vous acceptez d’y figurer.',
       pause: 'Mettre en pause',
@@ -1278,6 +1281,12 @@ export const call: CallTexts = {
     screenContent: 'Optimiser le partage d’écran pour',
     screenContents: { text: 'La netteté du texte', motion: 'La fluidité' },
   },
+  embedding: {
+    back: 'Retour à l’application',
+    notOpened: 'Impossible d’ouvrir cette réunion',
+    devicesOff: 'Votre micro et votre caméra sont désactivés après l’actualisation',
+  },
+
   errors: {
     ACCESS_DENIED: 'Vous ne pouvez pas rejoindre cette réunion. Demandez une invitation à l’hôte.',
     ACCOUNT_NOT_FOUND: 'Ce compte n’existe plus. Actualisez la page.',
@@ -1310,6 +1319,7 @@ export const call: CallTexts = {
     ISSUER_UNAVAILABLE:
       'Le fournisseur d’identité est injoignable. Réessayez plus tard ou contactez votre administrateur.',
     LAST_HOST: 'Une réunion doit avoir un hôte. Nommez d’abord un autre hôte.',
+    LINK_EXPIRED: 'Ce lien n’est plus valide. Rouvrez la réunion depuis l’application d’origine.',
     MEETING_ENDED: 'Cette réunion est terminée.',
     MEETING_FULL: 'Cette réunion est complète. Réessayez plus tard.',
     MEETING_LIVE: 'Cette réunion est en cours. Terminez-la d’abord.',
@@ -1380,6 +1390,22 @@ export const call: CallTexts = {
 };
 
 export const portal: PortalTexts = {
+  lti: {
+    untitled: 'Réunion',
+    ownWindow: 'La réunion nécessite sa propre fenêtre',
+    openWindow: 'Ouvrir dans une nouvelle fenêtre',
+    notOpened: 'Impossible d’ouvrir l’activité',
+    openAgain: 'Revenez à votre cours et ouvrez-la de nouveau. En cas d’échec, prévenez votre administrateur.',
+    running: 'La réunion a commencé.',
+    notStarted: 'La réunion n’a pas commencé. Les apprenants pourront participer dès que vous la démarrerez.',
+    waiting: 'La réunion n’a pas commencé. Vous pourrez participer ici dès qu’un enseignant la démarrera.',
+    start: 'Démarrer la réunion',
+    join: 'Participer',
+    recordings: 'Enregistrements',
+    noRecordings: 'Il n’y a pas encore d’enregistrement.',
+    published: 'Visible par les apprenants',
+    onlyInstructors: 'Réservé aux enseignants',
+  },
   administration: {
     title: 'Administration',
     section: 'Section',
@@ -1497,6 +1523,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salles personnelles',
       'branding.': 'Personnalisation',
       'key.': 'Clés API',
+      'join_link.': 'Liens d’accès',
+      'embedding.': 'Intégration aux sites',
       'livekit_key.': 'Clés LiveKit',
       'agent.': 'Agents',
       'webhook.': 'Webhooks',
@@ -1601,6 +1629,8 @@ export const portal: PortalTexts = {
       'branding.update': 'A modifié la personnalisation',
       'key.create': 'A créé une clé API',
       'key.revoke': 'A révoqué une clé API',
+      'join_link.create': 'A créé un lien d’accès',
+      'embedding.update': 'A modifié les sites autorisés à intégrer des appels',
       'livekit_key.create': 'A créé une clé LiveKit',
       'livekit_key.revoke': 'A révoqué une clé LiveKit',
       'agent.dispatch': 'A envoyé un agent dans une réunion',
@@ -1868,6 +1898,46 @@ export const portal: PortalTexts = {
       download: 'Télécharger les liens (CSV)',
     },
   },
+  integrations: {
+    title: 'Intégrations',
+    intro:
+      'Lancez des réunions depuis votre plateforme d’apprentissage, ou affichez des appels dans vos propres sites.',
+    none: 'Aucune plateforme pour le moment',
+    add: 'Ajouter une plateforme',
+    bigbluebutton: {
+      title: 'API BigBlueButton',
+      intro:
+        'Pour Moodle, Canvas, Greenlight et Nextcloud. Saisissez cette URL et un secret dans leurs paramètres BigBlueButton.',
+      url: 'URL du serveur',
+      create: 'Créer le secret',
+      secret: (name) => `Secret partagé pour ${name}`,
+      secretHint: 'Copiez ce secret maintenant. Il ne sera plus affiché.',
+      switching:
+        'Après le changement, la plateforme n’affiche plus les enregistrements de son ancien serveur BigBlueButton.',
+    },
+    lti: {
+      title: 'LTI 1.3',
+      intro:
+        'Pour Blackboard, Brightspace et Open edX. Ajoutez-y d’abord un outil avec ces URL. Ajoutez ensuite la plateforme ici, avec les valeurs qu’elle vous indique.',
+      login: 'URL de connexion',
+      launch: 'URL de lancement et de redirection',
+      create: 'Enregistrer',
+      issuer: 'Émetteur (ID de la plateforme)',
+      client_id: 'ID client',
+      deployment_ids: 'ID de déploiement, séparés par des virgules',
+      authorization_url: 'URL de demande d’authentification',
+      jwks_url: 'URL des clés publiques (JWKS)',
+    },
+    origins: {
+      title: 'Intégration aux sites',
+      intro: 'Ces sites peuvent afficher des appels dans leurs pages. N’ajoutez que des sites de confiance.',
+      none: 'Aucun site ne peut encore intégrer d’appels',
+      origin: 'Origine du site',
+      add: 'Autoriser',
+      remove: 'Retirer',
+      removeQuestion: (origin) => `${origin} ne pourra plus intégrer d’appels.`,
+    },
+  },
   keys: {
     intro:
       'Une clé API permet à une application, comme votre plateforme d’apprentissage, de créer et de gérer des réunions.',
@@ -1877,6 +1947,10 @@ export const portal: PortalTexts = {
     create: 'Créer la clé',
     name: 'Nom',
     namePlaceholder: 'L’application qui l’utilise',
+    application: 'ID d’application',
+    optionalApplication: 'ID d’application (facultatif, requis pour les liens d’accès)',
+    applicationHint:
+      'Choisissez un ID composé de minuscules, de chiffres, de points, de tirets et de tirets bas. Les clés de même ID partagent leurs utilisateurs, réunions et enregistrements. Ne le réutilisez donc que pour remplacer une clé.',
     actsAs: 'Agit en tant que',
     actsAsPlaceholder: 'Utilisateur dédié, ou recherchez une personne',
     itself: 'Utilisateur dédié',
@@ -2753,7 +2827,7 @@ export const portal: PortalTexts = {
       title: (name) => `Modifier le rôle ${de(name)}`,
       fromProvider: 'Ce rôle provient de votre fournisseur d’identité. Modifiez-le auprès de celui-ci.',
       demotion:
-        'Cette personne perdra immédiatement ses droits. Les clés API, webhooks et invitations qu’elle a créés continueront de fonctionner.',
+        'Cette personne perdra immédiatement ses droits. Les clés API et invitations qu’elle a créées seront suspendues, et ses webhooks désactivés.',
       last: 'C’est le dernier administrateur disposant d’un compte. Nommez d’abord un autre administrateur.',
       save: 'Enregistrer',
       done: (name) => `Le rôle ${de(name)} a été modifié.`,
@@ -3054,6 +3128,8 @@ export const portal: PortalTexts = {
     },
   },
   shares: {
+    linkExpired: 'Ce lien a expiré',
+    linkExpiredHint: 'Rouvrez l’enregistrement depuis votre cours.',
     share: 'Partager',
     shared: 'Partagé',
     title: 'Partager l’enregistrement',
@@ -3326,6 +3402,14 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `L’invitation sur scène envoyée à ${name} a été refusée ou retirée.`,
     stage: 'Sur scène',
     attendees: (count) => `Participants (${number(count)})`,
+  },
+  platformRoom: {
+    welcome: 'Message de bienvenue',
+    unsupported: 'Votre plateforme d’apprentissage a demandé des paramètres qui ne s’appliquent pas à cette réunion :',
+    added: 'Des diapositives de votre plateforme d’apprentissage ont été ajoutées :',
+    failed: (name) => `Impossible d’ajouter ${name} comme diapositives.`,
+    addYourself: 'Ajoutez le fichier vous-même, en PDF.',
+    retry: 'Réessayer',
   },
   slides: {
     choose: 'Choisir un PDF',

@@ -219,6 +219,8 @@ export const call: CallTexts = {
     pausedBySystem: (device) => `${DEVICES[device]}がシステムによって一時停止されました。`,
     endOtherUse: '電話を終了するか、使用中の他のアプリを閉じるか、デバイスのスイッチを確認してください。',
     insecurePage: (device) => `このページでは${DEVICES[device]}を使用できません。`,
+    allowInParent:
+      'この会議を埋め込むサイトが、allow="camera; microphone"とPermissions-Policyでアクセスを許可する必要があります。',
     useHttps: 'httpsで始まるリンクから会議を開いてください。',
     failed: (device, error) => `${DEVICES[device]}を起動できません（${error}）。`,
     chooseAnother: 'もう一度試すか、別のデバイスを選択してください。',
@@ -961,6 +963,7 @@ export const call: CallTexts = {
       paused: '録画は一時停止中です。',
       start: '録画を開始',
       notAllowed: '組織から録画を許可されていません。',
+      endsWithMeeting: '録画は会議とともに終了します。',
       startHint:
         '全員に同意を求め、同意した人だけを録画します。録画を開始すると、ご自身の録画に同意したことになります。',
       pause: '一時停止',
@@ -1171,6 +1174,12 @@ export const call: CallTexts = {
     screenContent: '画面共有で優先する項目',
     screenContents: { text: '文字の鮮明さ', motion: '動きの滑らかさ' },
   },
+  embedding: {
+    back: 'アプリケーションに戻る',
+    notOpened: 'この会議を開けません',
+    devicesOff: '再読み込み後、マイクとカメラはオフになっています',
+  },
+
   errors: {
     ACCESS_DENIED: 'この会議には参加できません。ホストに招待を依頼してください。',
     ACCOUNT_NOT_FOUND: 'このアカウントは存在しません。ページを再読み込みしてください。',
@@ -1202,6 +1211,7 @@ export const call: CallTexts = {
     ISSUER_UNAVAILABLE:
       'IDプロバイダーに接続できません。しばらくしてからもう一度試すか、管理者にお問い合わせください。',
     LAST_HOST: '会議にはホストが必要です。先に別の人をホストにしてください。',
+    LINK_EXPIRED: 'このリンクは無効になりました。元のアプリケーションから会議をもう一度開いてください。',
     MEETING_ENDED: 'この会議は終了しました。',
     MEETING_FULL: 'この会議は満員です。しばらくしてからもう一度お試しください。',
     MEETING_LIVE: 'この会議は開催中です。先に会議を終了してください。',
@@ -1271,6 +1281,22 @@ export const call: CallTexts = {
 };
 
 export const portal: PortalTexts = {
+  lti: {
+    untitled: '会議',
+    ownWindow: '会議は別のウィンドウで開く必要があります',
+    openWindow: '新しいウィンドウで開く',
+    notOpened: 'アクティビティを開けませんでした',
+    openAgain: 'コースに戻って、もう一度開いてください。解決しない場合は、管理者に連絡してください。',
+    running: '会議は始まっています。',
+    notStarted: '会議はまだ始まっていません。開始すると、受講者が参加できるようになります。',
+    waiting: '会議はまだ始まっていません。講師が開始すると、ここから参加できます。',
+    start: '会議を開始',
+    join: '参加',
+    recordings: '録画',
+    noRecordings: '録画はまだありません。',
+    published: '受講者に公開',
+    onlyInstructors: '講師のみ',
+  },
   administration: {
     title: '管理',
     section: 'セクション',
@@ -1381,6 +1407,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'パーソナルルーム',
       'branding.': 'ブランド設定',
       'key.': 'APIキー',
+      'join_link.': '参加リンク',
+      'embedding.': '埋め込み',
       'livekit_key.': 'LiveKitキー',
       'agent.': 'エージェント',
       'webhook.': 'Webhook',
@@ -1485,6 +1513,8 @@ export const portal: PortalTexts = {
       'branding.update': 'ブランド設定を変更',
       'key.create': 'APIキーを作成',
       'key.revoke': 'APIキーを取り消し',
+      'join_link.create': '参加リンクを作成',
+      'embedding.update': '通話を埋め込めるサイトを変更',
       'livekit_key.create': 'LiveKitキーを作成',
       'livekit_key.revoke': 'LiveKitキーを取り消し',
       'agent.dispatch': 'エージェントを会議にディスパッチ',
@@ -1737,6 +1767,44 @@ export const portal: PortalTexts = {
       download: 'リンクをダウンロード（CSV）',
     },
   },
+  integrations: {
+    title: '連携',
+    intro: '学習プラットフォームから会議を開始したり、自分のサイト内に通話を表示したりできます。',
+    none: 'プラットフォームはまだありません',
+    add: 'プラットフォームを追加',
+    bigbluebutton: {
+      title: 'BigBlueButton API',
+      intro:
+        'Moodle、Canvas、Greenlight、Nextcloud向けです。それぞれのBigBlueButton設定に、このURLとシークレットを入力してください。',
+      url: 'サーバーURL',
+      create: 'シークレットを作成',
+      secret: (name) => `${name}の共有シークレット`,
+      secretHint: 'このシークレットを今すぐコピーしてください。再表示はできません。',
+      switching: '切り替え後は、以前のBigBlueButtonサーバーの録画がプラットフォームに表示されなくなります。',
+    },
+    lti: {
+      title: 'LTI 1.3',
+      intro:
+        'Blackboard、Brightspace、Open edX向けです。まずプラットフォーム側で、これらのURLを使ってツールを追加します。次に、表示された値を使ってここでプラットフォームを追加します。',
+      login: 'ログインURL',
+      launch: '起動とリダイレクトのURL',
+      create: '登録',
+      issuer: '発行者（プラットフォームID）',
+      client_id: 'クライアントID',
+      deployment_ids: 'デプロイメントID（半角カンマ区切り）',
+      authorization_url: '認証リクエストURL',
+      jwks_url: '公開鍵セットURL（JWKS）',
+    },
+    origins: {
+      title: '埋め込み',
+      intro: 'これらのサイトはページ内に通話を表示できます。信頼できるサイトだけを追加してください。',
+      none: '通話を埋め込めるサイトはまだありません',
+      origin: 'サイトのオリジン',
+      add: '許可',
+      remove: '削除',
+      removeQuestion: (origin) => `${origin}は通話を埋め込めなくなります。`,
+    },
+  },
   keys: {
     intro: 'APIキーを使うと、学習プラットフォームなどのアプリケーションから会議を作成、管理できます。',
     none: 'まだAPIキーはありません',
@@ -1745,6 +1813,10 @@ export const portal: PortalTexts = {
     create: 'キーを作成',
     name: '名前',
     namePlaceholder: 'キーを使うアプリケーション',
+    application: 'アプリケーションID',
+    optionalApplication: 'アプリケーションID（任意、参加リンクに必要）',
+    applicationHint:
+      '英小文字、数字、ピリオド、ハイフン、アンダースコアでIDを決めてください。同じIDのキーはユーザー、会議、録画を共有するため、再利用はキーを置き換えるときだけにしてください。',
     actsAs: '実行ユーザー',
     actsAsPlaceholder: 'キー専用ユーザー、またはユーザーを検索',
     itself: 'キー専用ユーザー',
@@ -2575,7 +2647,7 @@ export const portal: PortalTexts = {
       change: '役割を変更',
       title: (name) => `${name}さんの役割を変更`,
       fromProvider: 'この役割はIDプロバイダーで管理されています。変更はそちらで行ってください。',
-      demotion: '権限は直ちに失われます。このユーザーが作成したAPIキー、Webhook、招待は引き続き有効です。',
+      demotion: '権限は直ちに失われます。このユーザーが作成したAPIキーと招待は一時停止され、Webhookは無効になります。',
       last: 'アカウントを持つ最後の管理者です。先に別の人を管理者にしてください。',
       save: '保存',
       done: (name) => `${name}さんの役割を変更しました。`,
@@ -2863,6 +2935,8 @@ export const portal: PortalTexts = {
     },
   },
   shares: {
+    linkExpired: 'このリンクは有効期限が切れています',
+    linkExpiredHint: 'コースから録画をもう一度開いてください。',
     share: '共有',
     shared: '共有中',
     title: '録画を共有',
@@ -3114,6 +3188,14 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `${name}さんへのステージの招待は、辞退されたか取り消されました。`,
     stage: '登壇者',
     attendees: (count) => `一般参加者（${number(count)}）`,
+  },
+  platformRoom: {
+    welcome: 'ウェルカムメッセージ',
+    unsupported: '学習プラットフォームが要求した次の設定は、この会議には適用されません：',
+    added: '学習プラットフォームのスライドを追加しました：',
+    failed: (name) => `${name}をスライドとして追加できませんでした。`,
+    addYourself: 'ファイルをPDFとして手動で追加してください。',
+    retry: '再試行',
   },
   slides: {
     choose: 'PDFを選択',

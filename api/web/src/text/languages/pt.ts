@@ -217,6 +217,8 @@ export const call: CallTexts = {
     endOtherUse:
       'Encerre a ligação telefônica, feche outros aplicativos que estejam usando o dispositivo ou verifique o interruptor dele.',
     insecurePage: (device) => `Esta página não pode usar ${THE_DEVICE[device]}.`,
+    allowInParent:
+      'O site que incorpora esta reunião precisa permitir o acesso com allow="camera; microphone" e na Permissions-Policy.',
     useHttps: 'Abra a reunião com um link que comece com https.',
     failed: (device, error) => `Não foi possível iniciar ${THE_DEVICE[device]} (${error}).`,
     chooseAnother: 'Tente novamente ou escolha outro dispositivo.',
@@ -998,6 +1000,7 @@ export const call: CallTexts = {
       paused: 'A gravação está pausada.',
       start: 'Iniciar gravação',
       notAllowed: 'Sua organização não permite que você grave.',
+      endsWithMeeting: 'A gravação termina com a reunião.',
       startHint:
         'Pedimos o consentimento de todos, e só quem aceita é gravado. Ao iniciar a gravação, você aceita fazer parte dela.',
       pause: 'Pausar',
@@ -1221,6 +1224,12 @@ export const call: CallTexts = {
     screenContent: 'Otimizar a tela compartilhada para',
     screenContents: { text: 'Texto nítido', motion: 'Movimento fluido' },
   },
+  embedding: {
+    back: 'Voltar ao aplicativo',
+    notOpened: 'Não foi possível abrir esta reunião',
+    devicesOff: 'O microfone e a câmera estão desativados após o recarregamento',
+  },
+
   errors: {
     ACCESS_DENIED: 'Você não pode entrar nesta reunião. Peça um convite ao anfitrião.',
     ACCOUNT_NOT_FOUND: 'Esta conta não existe mais. Recarregue a página.',
@@ -1249,6 +1258,7 @@ export const call: CallTexts = {
     ISSUER_UNAVAILABLE:
       'Não foi possível acessar o provedor de identidade. Tente mais tarde ou fale com o administrador.',
     LAST_HOST: 'A reunião precisa de um anfitrião. Primeiro, passe essa função a outra pessoa.',
+    LINK_EXPIRED: 'Este link não é mais válido. Abra a reunião novamente pelo aplicativo de origem.',
     MEETING_ENDED: 'Esta reunião terminou.',
     MEETING_FULL: 'Esta reunião está lotada. Tente novamente mais tarde.',
     MEETING_LIVE: 'Esta reunião está em andamento. Encerre-a primeiro.',
@@ -1349,6 +1359,22 @@ function onDays(on: string): string {
 }
 
 export const portal: PortalTexts = {
+  lti: {
+    untitled: 'Reunião',
+    ownWindow: 'A reunião precisa de uma janela própria',
+    openWindow: 'Abrir em uma nova janela',
+    notOpened: 'Não foi possível abrir a atividade',
+    openAgain: 'Volte ao seu curso e abra-a novamente. Se não funcionar, avise o administrador.',
+    running: 'A reunião começou.',
+    notStarted: 'A reunião ainda não começou. Os alunos poderão participar quando você a iniciar.',
+    waiting: 'A reunião ainda não começou. Você poderá participar aqui assim que um professor a iniciar.',
+    start: 'Iniciar reunião',
+    join: 'Participar',
+    recordings: 'Gravações',
+    noRecordings: 'Ainda não há gravações.',
+    published: 'Visível para os alunos',
+    onlyInstructors: 'Somente para professores',
+  },
   administration: {
     title: 'Administração',
     section: 'Seção',
@@ -1462,6 +1488,8 @@ export const portal: PortalTexts = {
       'personal_room.': 'Salas pessoais',
       'branding.': 'Marca',
       'key.': 'Chaves de API',
+      'join_link.': 'Links de acesso',
+      'embedding.': 'Incorporação',
       'livekit_key.': 'Chaves do LiveKit',
       'agent.': 'Agentes',
       'webhook.': 'Webhooks',
@@ -1566,6 +1594,8 @@ export const portal: PortalTexts = {
       'branding.update': 'Alterou a marca',
       'key.create': 'Criou uma chave de API',
       'key.revoke': 'Revogou uma chave de API',
+      'join_link.create': 'Criou um link de acesso',
+      'embedding.update': 'Alterou os sites que podem incorporar chamadas',
       'livekit_key.create': 'Criou uma chave do LiveKit',
       'livekit_key.revoke': 'Revogou uma chave do LiveKit',
       'agent.dispatch': 'Enviou um agente para uma reunião',
@@ -1834,6 +1864,44 @@ export const portal: PortalTexts = {
       download: 'Baixar os links (CSV)',
     },
   },
+  integrations: {
+    title: 'Integrações',
+    intro: 'Inicie reuniões pela sua plataforma de ensino ou mostre chamadas nos seus próprios sites.',
+    none: 'Nenhuma plataforma ainda',
+    add: 'Adicionar plataforma',
+    bigbluebutton: {
+      title: 'API do BigBlueButton',
+      intro:
+        'Para Moodle, Canvas, Greenlight e Nextcloud. Informe este URL e um segredo nas configurações de BigBlueButton deles.',
+      url: 'URL do servidor',
+      create: 'Criar segredo',
+      secret: (name) => `Segredo compartilhado para ${name}`,
+      secretHint: 'Copie este segredo agora. Ele não será mostrado de novo.',
+      switching: 'Após a troca, a plataforma deixa de listar as gravações do servidor BigBlueButton anterior.',
+    },
+    lti: {
+      title: 'LTI 1.3',
+      intro:
+        'Para Blackboard, Brightspace e Open edX. Primeiro adicione lá uma ferramenta com estes URLs. Depois adicione a plataforma aqui, com os valores que ela mostrar.',
+      login: 'URL de login',
+      launch: 'URL de inicialização e redirecionamento',
+      create: 'Registrar',
+      issuer: 'Emissor (ID da plataforma)',
+      client_id: 'ID do cliente',
+      deployment_ids: 'IDs de implantação, separados por vírgulas',
+      authorization_url: 'URL de solicitação de autenticação',
+      jwks_url: 'URL das chaves públicas (JWKS)',
+    },
+    origins: {
+      title: 'Incorporação',
+      intro: 'Estes sites podem mostrar chamadas em suas páginas. Adicione apenas sites em que você confia.',
+      none: 'Nenhum site pode incorporar chamadas ainda',
+      origin: 'Origem do site',
+      add: 'Permitir',
+      remove: 'Remover',
+      removeQuestion: (origin) => `${origin} não poderá mais incorporar chamadas.`,
+    },
+  },
   keys: {
     intro: 'Uma chave de API permite que um aplicativo, como sua plataforma de ensino, crie e gerencie reuniões.',
     none: 'Ainda não há chaves de API',
@@ -1842,6 +1910,10 @@ export const portal: PortalTexts = {
     create: 'Criar chave',
     name: 'Nome',
     namePlaceholder: 'O aplicativo que vai usá-la',
+    application: 'ID do aplicativo',
+    optionalApplication: 'ID do aplicativo (opcional, necessário para links de acesso)',
+    applicationHint:
+      'Escolha um ID com letras minúsculas, dígitos, pontos, hifens e sublinhados. Chaves com o mesmo ID compartilham usuários, reuniões e gravações, então só o reutilize para substituir uma chave.',
     actsAs: 'Atua como',
     actsAsPlaceholder: 'Usuário próprio, ou pesquise uma pessoa',
     itself: 'Usuário próprio',
@@ -2695,7 +2767,7 @@ export const portal: PortalTexts = {
       title: (name) => `Alterar a função de ${name}`,
       fromProvider: 'Esta função vem do seu provedor de identidade. Altere-a lá.',
       demotion:
-        'A pessoa perde as permissões imediatamente. As chaves de API, os webhooks e os convites que ela criou continuam funcionando.',
+        'A pessoa perde as permissões imediatamente. As chaves de API e os convites que ela criou ficam suspensos, e seus webhooks são desativados.',
       last: 'Este é o último administrador com conta. Primeiro, dê a função de administrador a outra pessoa.',
       save: 'Salvar',
       done: (name) => `A função de ${name} foi alterada.`,
@@ -2994,6 +3066,8 @@ export const portal: PortalTexts = {
     },
   },
   shares: {
+    linkExpired: 'Este link expirou',
+    linkExpiredHint: 'Abra a gravação novamente no seu curso.',
     share: 'Compartilhar',
     shared: 'Compartilhada',
     title: 'Compartilhar gravação',
@@ -3260,6 +3334,14 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `O convite ao palco para ${name} foi recusado ou retirado.`,
     stage: 'No palco',
     attendees: (count) => `Participantes (${number(count)})`,
+  },
+  platformRoom: {
+    welcome: 'Mensagem de boas-vindas',
+    unsupported: 'Sua plataforma de ensino pediu configurações que não se aplicam a esta reunião:',
+    added: 'Slides da sua plataforma de ensino foram adicionados:',
+    failed: (name) => `Não foi possível adicionar ${name} como slides.`,
+    addYourself: 'Adicione o arquivo manualmente, como PDF.',
+    retry: 'Tentar de novo',
   },
   slides: {
     choose: 'Escolher um PDF',

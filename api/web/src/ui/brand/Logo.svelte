@@ -1,5 +1,6 @@
 <script lang="ts">
   // The tenant's logo and name.
+  import { isInApplication } from '../../rest/join-link';
   import { ROOT } from '../../rest/link';
   import { brand } from './brand.svelte';
   import BrandMark from './BrandMark.svelte';
@@ -8,7 +9,7 @@
   let { isLink = true }: { isLink?: boolean } = $props();
 </script>
 
-{#if isLink}
+{#if isLink && !isInApplication()}
   <a href={ROOT} data-testid="logo"><BrandMark name={brand.name} logo={brand.logo} /></a>
 {:else}
   <BrandMark name={brand.name} logo={brand.logo} />
