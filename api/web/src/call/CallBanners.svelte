@@ -9,7 +9,6 @@
   import BlockedSound from './BlockedSound.svelte';
   import type { Call } from './call.svelte';
   import DeviceErrorBanner from './devices/DeviceErrorBanner.svelte';
-  import ScreenErrorBanner from './devices/ScreenErrorBanner.svelte';
   import { streamParts } from './dialogs';
   import ReconnectBanner from './ReconnectBanner.svelte';
   import { stageParts } from './stage/parts';
@@ -44,6 +43,7 @@
   {#if StreamPrompts}<StreamPrompts liveStream={call.liveStream} {notices} waits={recordings.asks} />{/if}
 </div>
 {#if parts && canModerate(roster.self)}<parts.LeftOutWarning {call} />{/if}
+{#if parts}<parts.PlatformNotices {call} />{/if}
 <HostPrompts
   {moderation}
   {devices}
@@ -54,6 +54,6 @@
   onshowpeople={() => (call.openPanel = 'people')}
 />
 <HelpRequest {breakouts} {roster} />
-<ScreenErrorBanner {devices} />
+{#if parts}<parts.ScreenErrorBanner {devices} />{/if}
 <MismatchBanner encryption={call.encryption} roster={call.roster} onopen={() => (call.openDialog = 'encryption')} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

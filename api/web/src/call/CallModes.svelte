@@ -3,8 +3,6 @@
   import BreakoutBar from '../features/breakouts/BreakoutBar.svelte';
   import { toggleScreen } from './bar/actions';
   import type { Call } from './call.svelte';
-  import AudioOnlyBanner from './devices/AudioOnlyBanner.svelte';
-  import SharingBanner from './devices/SharingBanner.svelte';
   import { stageParts } from './stage/parts';
 
   let { call }: { call: Call } = $props();
@@ -15,9 +13,9 @@
 </script>
 
 <BreakoutBar {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
-{#if devices.screen.video}<SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
-<AudioOnlyBanner {devices} />
 {#if parts}
+  {#if devices.screen.video}<parts.SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
+  <parts.AudioOnlyBanner {devices} />
   <parts.SoundBanner sound={call.sound} />
   <parts.StageBanner {webinar} {roster} {devices} {moderation} {permissions} {notices} waits={asksForConsent} />
 {/if}

@@ -11,6 +11,13 @@ export interface ApiKeyDraft {
   /** Such as `admin`. */
   user_type?: string | undefined;
   expires_at?: string | undefined;
+  /** The application that the key acts as, instead of a user. Only such keys create join links. */
+  application?: string | undefined;
+  /** Makes the key a learning platform's BigBlueButton secret or LTI registration. Needs `application`. */
+  platform?: 'bigbluebutton' | 'lti' | undefined;
+  lti?:
+    | { issuer: string; client_id: string; deployment_ids: string[]; authorization_url: string; jwks_url: string }
+    | undefined;
 }
 
 /** For administrators. Every method throws an `ApiError` when the server refuses. */

@@ -8,11 +8,16 @@ export { default as StageBanner } from '../../features/webinars/StageBanner.svel
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
 export { default as DrawingTools } from '../../features/whiteboards/DrawingTools.svelte';
 export { default as WhiteboardTile } from '../../features/whiteboards/WhiteboardTile.svelte';
+export { default as AudioOnlyBanner } from '../devices/AudioOnlyBanner.svelte';
 export { default as MutedHint } from '../devices/MutedHint.svelte';
+export { default as ScreenErrorBanner } from '../devices/ScreenErrorBanner.svelte';
+export { default as SharingBanner } from '../devices/SharingBanner.svelte';
 export { default as SoundBanner } from '../devices/SoundBanner.svelte';
 export { default as FloatingWindow } from '../floating/FloatingWindow.svelte';
+export { default as AloneCard } from '../invitation/AloneCard.svelte';
 export { default as LeftOutWarning } from '../LeftOutWarning.svelte';
 export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
+export { default as PlatformNotices } from '../PlatformNotices.svelte';
 export { default as Divider } from './Divider.svelte';
 export { default as Maximized } from './Maximized.svelte';
 export { default as MirrorCover } from './MirrorCover.svelte';

@@ -61,7 +61,8 @@ export const usersText = translated('users', {
     change: 'Change role',
     title: (name: string) => `Change the role of ${name}`,
     fromProvider: 'This role comes from your identity provider. Change it there.',
-    demotion: 'They lose their rights immediately. API keys, webhooks and invitations that they created keep working.',
+    demotion:
+      'They lose their rights immediately. API keys and invitations that they created are suspended, and their webhooks are disabled.',
     last: 'This is the last administrator with an account. Make someone else an administrator first.',
     save: 'Save',
     done: (name: string) => `The role of ${name} was changed.`,

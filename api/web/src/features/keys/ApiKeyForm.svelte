@@ -4,6 +4,7 @@
 
   import { type Choice, findPeople } from '../../portal/administration/choices';
   import Picker from '../../portal/administration/Picker.svelte';
+  import ApplicationField from './ApplicationField.svelte';
   import { keysText as words } from './en-portal';
   import KeyForm from './KeyForm.svelte';
 
@@ -17,6 +18,7 @@
 
   const DAY_MS = 86_400_000;
 
+  let application = $state('');
   let user = $state.raw<Choice | undefined>();
   let isAdministrator = $state(false);
   /** 0 means that the key doesn't expire. */
@@ -24,7 +26,8 @@
 
   const draftOf = (name: string): ApiKeyDraft => ({
     name,
-    user_id: user?.id,
+    // An application's key acts as the application.
+    ...(application === '' ? { user_id: user?.id } : { application }),
     user_type: isAdministrator ? 'admin' : undefined,
     expires_at: days === 0 ? undefined : new Date(Date.now() + days * DAY_MS).toISOString(),
   });
@@ -40,15 +43,17 @@
       </select>
     </label>
   {/snippet}
+  <ApplicationField kind="key" bind:value={application} />
   <div class="form-row">
-    <Picker
-      label={words.actsAs}
-      placeholder={words.actsAsPlaceholder}
-      chosen={user?.name}
-      testid="key-user"
-      find={(text) => findPeople(api, text)}
-      onchoose={(choice) => (user = choice)}
-    />
+    {#if application === ''}
+      <Picker
+        label={words.actsAs}
+        placeholder={words.actsAsPlaceholder}
+        chosen={user?.name}
+        testid="key-user"
+        find={(text) => findPeople(api, text)}
+        onchoose={(choice) => (user = choice)}
+      />{/if}
     <label class="field">
       <span>{words.role}</span>
       <select bind:value={isAdministrator}>

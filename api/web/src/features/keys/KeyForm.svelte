@@ -8,7 +8,9 @@
   import { keysText as words } from './en-portal';
 
   interface Props {
-    kind: 'key' | 'livekit-key';
+    kind: string;
+    /** The label of the submit button. */
+    submit?: string;
     onsave: (name: string) => Promise<void>;
     oncancel: () => void;
     /** A field beside the name. */
@@ -16,7 +18,7 @@
     children?: Snippet;
   }
 
-  let { kind, onsave, oncancel, beside, children }: Props = $props();
+  let { kind, submit = words.create, onsave, oncancel, beside, children }: Props = $props();
 
   const requests = new Requests(administrationError);
   let name = $state('');
@@ -46,7 +48,7 @@
   {@render children?.()}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <div class="control-row">
-    <button type="submit" class="button small" data-testid="save-{kind}">{words.create}</button>
+    <button type="submit" class="button small" data-testid="save-{kind}">{submit}</button>
     <button type="button" class="button plain small" onclick={oncancel}>{portalText.administration.cancel}</button>
   </div>
 </form>

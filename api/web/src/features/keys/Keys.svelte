@@ -1,12 +1,11 @@
 <script lang="ts">
   // The page where administrators create and revoke API keys.
-  import { ApiKeys, type CreatedApiKey, type ListedApiKey } from '@plenary/client';
+  import { ApiKeys } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
   import NewSecret from '../../portal/administration/NewSecret.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
-  import { Paged } from '../../portal/paged.svelte';
   import PagedTable from '../../portal/PagedTable.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import type { Session } from '../../portal/session';
@@ -14,7 +13,7 @@
   import Icon from '../../ui/Icon.svelte';
   import ApiKeyForm from './ApiKeyForm.svelte';
   import { keysText as words } from './en-portal';
-  import { KeyList } from './key-list.svelte';
+  import { apiKeyList } from './key-list.svelte';
   import RevokeButton from './RevokeButton.svelte';
   import SecretReview from './SecretReview.svelte';
 
@@ -24,9 +23,7 @@
   const { title } = words;
   const columns = [words.name, words.actsAs, words.created, words.expires, ''];
   const client = $derived(new ApiKeys(session.api));
-  const keys = $derived(
-    new KeyList<ListedApiKey, CreatedApiKey>(new Paged((cursor) => client.list({ cursor })), client),
-  );
+  const keys = $derived(apiKeyList(client));
 
   /** Counts the revocations in the review, after which the other lists are outdated. */
   let reviewed = $state(0);
@@ -74,7 +71,11 @@
     {#snippet row(key)}
       <td>{key.name}</td>
       <td>
-        {key.user_id === key.id ? words.itself : (key.user_name ?? key.user_id)}
+        {#if key.application}
+          <code class="break-anywhere">{key.application}</code>
+        {:else}
+          {key.user_id === key.id ? words.itself : (key.user_name ?? key.user_id)}
+        {/if}
         {#if key.user_type === 'admin'}<span class="badge warn">{words.administrator}</span>{/if}
       </td>
       <td>{words.createdBy(date(key.created_at), key.creator_name)}</td>

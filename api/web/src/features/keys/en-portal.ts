@@ -11,6 +11,10 @@ export const keysText = translated('keys', {
   create: 'Create key',
   name: 'Name',
   namePlaceholder: 'The application that uses it',
+  application: 'Application ID',
+  optionalApplication: 'Application ID (optional, needed for join links)',
+  applicationHint:
+    'Choose an ID of lower-case letters, digits, dots, hyphens and underscores. Keys with the same ID share their users, meetings and recordings, so reuse it only to replace a key.',
   actsAs: 'Acts as',
   actsAsPlaceholder: 'Its own user, or find a person',
   itself: 'Its own user',

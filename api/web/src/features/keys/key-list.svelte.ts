@@ -1,6 +1,8 @@
 // A list of keys that an administrator can add to and revoke from.
+import type { ApiKeyDraft, ApiKeys, CreatedApiKey, ListedApiKey } from '@plenary/client';
+
 import { administrationError } from '../../portal/administration/errors';
-import type { Paged } from '../../portal/paged.svelte';
+import { Paged } from '../../portal/paged.svelte';
 import { Requests } from '../../rest/requests.svelte';
 
 export class KeyList<Key extends { id: string }, Created extends { id: string }> {
@@ -40,4 +42,13 @@ export class KeyList<Key extends { id: string }, Created extends { id: string }>
     this.created = undefined;
     this.addButton?.focus();
   }
+}
+
+/** The keys of one kind of learning platform, or else the ordinary API keys. */
+export function apiKeyList(client: ApiKeys, platform?: ApiKeyDraft['platform']): KeyList<ListedApiKey, CreatedApiKey> {
+  const list = new Paged(async (cursor) => {
+    const { items, next } = await client.list({ cursor });
+    return { items: items.filter((key) => key.platform === platform), next };
+  });
+  return new KeyList(list, client);
 }

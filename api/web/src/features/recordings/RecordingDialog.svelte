@@ -53,7 +53,7 @@
       </p>
     {/if}
     {#if isHost && current}
-      <div class="buttons control-row">
+      <div class="buttons control-row wrap-row">
         {#if isPaused && permissions.mayRecord}
           <button
             type="button"
@@ -73,14 +73,18 @@
             <Icon name="pause" size={18} />{words.pause}
           </button>
         {/if}
-        <button
-          type="button"
-          class="button plain small"
-          data-testid="stop-recording"
-          onclick={() => void control(client.stop(current.id))}
-        >
-          <Icon name="stop" size={18} />{words.stop}
-        </button>
+        {#if recordings.endsWithMeeting && current.room === undefined}
+          <p class="quiet">{words.endsWithMeeting}</p>
+        {:else}
+          <button
+            type="button"
+            class="button plain small"
+            data-testid="stop-recording"
+            onclick={() => void control(client.stop(current.id))}
+          >
+            <Icon name="stop" size={18} />{words.stop}
+          </button>
+        {/if}
       </div>
     {:else if isHost && (permissions.settings.disabled.includes('recording') || encryption?.isOn)}
       <p class="quiet">{missingText.recording}</p>

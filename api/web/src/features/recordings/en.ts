@@ -67,6 +67,7 @@ export const recordingText = translated('recording', {
     pause: 'Pause',
     resume: 'Resume',
     stop: 'Stop recording',
+    endsWithMeeting: 'The recording ends with the meeting.',
     own: 'Your voice and video',
     agree: 'Record me',
     decline: "Don't record me",

@@ -91,3 +91,17 @@ it('creates a LiveKit key whose joins create no rooms, and marks it', async () =
   expect(await server.received('POST /api/livekit/keys')).toEqual({ name: 'Element', auto_create: false });
   await shows('livekit-keys', 'Joining does not create rooms');
 });
+
+it("creates an application's key, which acts as no person, and leaves platforms out of the list", async () => {
+  await click('add-key');
+  await fill({ 'key-name': 'Portal', 'key-application': 'campus-portal' });
+  await isGone('key-user');
+  server.respond('GET /api/keys', [
+    { ...KEY, application: 'campus-portal' },
+    { ...KEY, id: 'key_2', platform: 'lti' },
+  ]);
+  await click('save-key');
+  expect(await server.received('POST /api/keys')).toEqual({ name: 'Portal', application: 'campus-portal' });
+  await shows('keys', 'campus-portal');
+  expect(screen.getAllByTestId('revoke-key')).toHaveLength(1);
+});

@@ -10,6 +10,7 @@ import { keysText } from '../../features/keys/en-portal';
 import { outboxText } from '../../features/mail/en-portal';
 import { allMeetingsText } from '../../features/meetings/en-portal';
 import { clusterText } from '../../features/nodes/en-portal';
+import { integrationsText } from '../../features/platforms/en-portal';
 import { policiesText } from '../../features/policies/en-portal';
 import { retentionText } from '../../features/privacy/en-portal';
 import { singleSignOnText } from '../../features/profiles/en-portal';
@@ -62,6 +63,11 @@ export const SECTIONS = {
     load: () => import('../../features/privacy/Retention.svelte'),
   },
   outbox: { title: outboxText.title, icon: 'mail', load: () => import('../../features/mail/Outbox.svelte') },
+  integrations: {
+    title: integrationsText.title,
+    icon: 'tools',
+    load: () => import('../../features/platforms/Integrations.svelte'),
+  },
   keys: { title: keysText.title, icon: 'key', load: () => import('./KeysSection.svelte') },
   webhooks: { title: webhooksText.title, icon: 'link', load: () => import('../../features/webhooks/Webhooks.svelte') },
   branding: {

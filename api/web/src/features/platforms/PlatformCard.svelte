@@ -1,0 +1,92 @@
+<script lang="ts">
+  // The learning platforms that use one protocol, and the URLs that they need. Each platform is an API key.
+  import { type Api, type ApiKeyDraft, ApiKeys } from '@plenary/client';
+
+  import NewSecret from '../../portal/administration/NewSecret.svelte';
+  import Card from '../../portal/Card.svelte';
+  import CopyButton from '../../portal/CopyButton.svelte';
+  import PagedTable from '../../portal/PagedTable.svelte';
+  import { ROOT } from '../../rest/link';
+  import { portalText } from '../../text/portal';
+  import { date } from '../../text/time';
+  import Icon from '../../ui/Icon.svelte';
+  import { keysText } from '../keys/en-portal';
+  import { apiKeyList } from '../keys/key-list.svelte';
+  import RevokeButton from '../keys/RevokeButton.svelte';
+  import { integrationsText as words } from './en-portal';
+  import PlatformForm from './PlatformForm.svelte';
+
+  let { api, platform }: { api: Api; platform: NonNullable<ApiKeyDraft['platform']> } = $props();
+
+  const PATHS = {
+    bigbluebutton: { 'bigbluebutton/': words.bigbluebutton.url },
+    lti: { 'lti/login': words.lti.login, 'lti/launch': words.lti.launch },
+  };
+  const columns = [keysText.name, keysText.application, keysText.created, ''];
+  const { title, intro } = $derived(words[platform]);
+  const client = $derived(new ApiKeys(api));
+  const keys = $derived(apiKeyList(client, platform));
+
+  async function save(draft: ApiKeyDraft): Promise<void> {
+    await keys.add(client.create(draft));
+    // A registration has no secret that would take the focus.
+    if (platform === 'lti') keys.closeForm();
+  }
+</script>
+
+<Card {title} description={intro} testid={platform}>
+  {#snippet actions()}
+    <button
+      type="button"
+      class="button plain small"
+      data-testid="add-{platform}"
+      bind:this={keys.addButton}
+      onclick={() => (keys.isAdding = true)}
+    >
+      <Icon name="plus" size={18} />{words.add}
+    </button>
+  {/snippet}
+  {#each Object.entries(PATHS[platform]) as [path, label] (path)}
+    {@const url = location.origin + ROOT + path}
+    <div class="field" role="group" aria-label={label}>
+      <span>{label}</span>
+      <div class="control-row wrap-row">
+        <code class="break-anywhere" data-testid="{platform}-url">{url}</code>
+        <CopyButton value={url} label={portalText.administration.copy} />
+      </div>
+    </div>
+  {/each}
+  {#if keys.created?.key}
+    {#key keys.created}
+      <NewSecret
+        label={words.bigbluebutton.secret(keys.created.name)}
+        hint={words.bigbluebutton.secretHint}
+        secret={keys.created.key}
+        ondone={() => keys.hideSecret()}
+      />
+    {/key}
+  {/if}
+  {#if keys.isAdding}<PlatformForm {platform} onsave={save} oncancel={() => keys.closeForm()} />{/if}
+  {#if keys.requests.error !== ''}<p class="error-text" role="alert">{keys.requests.error}</p>{/if}
+  <PagedTable list={keys.list} label={title} {columns} key={({ id }) => id} testid="{platform}-keys">
+    {#snippet empty()}<p class="quiet">{words.none}</p>{/snippet}
+    {#snippet row(key)}
+      <td>
+        <bdi>{key.name}</bdi>
+        {#if key.expires_at !== null && Date.parse(key.expires_at) <= Date.now()}
+          <span class="badge danger">{keysText.expired}</span>
+        {/if}
+        {#if key.lti}
+          <br /><bdi class="small-print break-anywhere">
+            {[key.lti.issuer, key.lti.client_id, key.lti.deployment_ids.join(', ')].join(' · ')}
+          </bdi>
+        {/if}
+      </td>
+      <td><code class="break-anywhere">{key.application}</code></td>
+      <td>{keysText.createdBy(date(key.created_at), key.creator_name)}</td>
+      <td>
+        <RevokeButton kind={platform} question={keysText.revokeQuestion(key.name)} onconfirm={() => keys.revoke(key)} />
+      </td>
+    {/snippet}
+  </PagedTable>
+</Card>

@@ -1,0 +1,86 @@
+import { render } from '@testing-library/svelte/pure';
+import { beforeEach, expect, it } from 'vitest';
+
+import { click, fill, hasFocus, isGone, shows, showsAlert, textsOf, valueOf } from '../../testing/page';
+import { server, signedIn } from '../../testing/server';
+import Integrations from './Integrations.svelte';
+
+const KEY = { id: 'key_1', name: 'Script', creator_name: 'Ada', created_at: '2026-01-01T10:00:00Z', expires_at: null };
+
+beforeEach(() => {
+  server.respond('GET /api/keys', [KEY]);
+  server.respond('GET /api/embedding', { origins: ['https://old.example'] });
+  render(Integrations, { session: signedIn() });
+});
+
+it('shows the URLs before any platform exists, and lists no ordinary key', async () => {
+  for (const card of ['bigbluebutton', 'lti']) await shows(card, 'No platforms yet');
+  expect(textsOf('bigbluebutton-url')).toEqual([`${location.origin}/bigbluebutton/`]);
+  expect(textsOf('lti-url')).toEqual([`${location.origin}/lti/login`, `${location.origin}/lti/launch`]);
+});
+
+it('shows a new BigBlueButton secret until it is revoked', async () => {
+  const draft = { name: 'Moodle', application: 'moodle', platform: 'bigbluebutton' };
+  await click('add-bigbluebutton');
+  await fill({ 'bigbluebutton-name': 'Moodle', 'bigbluebutton-application': 'moodle' });
+  server.respond('POST /api/keys', { ...KEY, ...draft, key: 'the secret' });
+  server.respond('GET /api/keys', [{ ...KEY, ...draft }]);
+  await click('save-bigbluebutton');
+  expect(await server.received('POST /api/keys')).toEqual(draft);
+  expect(await valueOf('secret')).toBe('the secret');
+
+  await click('revoke-bigbluebutton', 'revoke-bigbluebutton-now');
+  await server.received('DELETE /api/keys/key_1');
+  await isGone('secret');
+});
+
+it('registers an LTI platform from pasted values, and shows no secret', async () => {
+  const issuer = 'https://lms.example';
+  const lti = {
+    issuer,
+    client_id: 'tool',
+    deployment_ids: ['1', '2:b'],
+    authorization_url: `${issuer}/auth`,
+    jwks_url: `${issuer}/keys`,
+  };
+  const draft = { name: 'Open edX', application: 'edx', platform: 'lti', lti };
+  await click('add-lti');
+  await fill({
+    'lti-name': 'Open edX',
+    'lti-application': 'edx',
+    'lti-issuer': `${issuer} `,
+    'lti-client_id': ' tool',
+    'lti-deployment_ids': '1, 2:b,',
+    'lti-authorization_url': lti.authorization_url,
+    'lti-jwks_url': lti.jwks_url,
+  });
+  server.respond('POST /api/keys', { ...KEY, ...draft, key: '' });
+  server.respond('GET /api/keys', [{ ...KEY, ...draft }]);
+  await click('save-lti');
+  expect(await server.received('POST /api/keys')).toEqual(draft);
+  await shows('lti-keys', `${issuer} · tool · 1, 2:b`);
+  await hasFocus('add-lti');
+  expect(textsOf('secret')).toEqual([]);
+});
+
+it("adds and removes an origin, and keeps another administrator's changes", async () => {
+  await shows('origins', 'https://old.example');
+  server.respond('GET /api/embedding', { origins: ['https://other.example'] });
+  await fill({ origin: 'https://new.example/' });
+  await click('add-origin');
+  expect(await server.received('PUT /api/embedding')).toEqual({
+    origins: ['https://other.example', 'https://new.example'],
+  });
+  await shows('origins', 'https://other.example');
+  await click('remove-origin', 'remove-origin-now');
+  expect(await server.received('PUT /api/embedding')).toEqual({ origins: [] });
+});
+
+it('says why an origin is refused, and keeps it in the field', async () => {
+  server.refuse('PUT /api/embedding', 400, { code: 'VALIDATION_FAILED', message: 'an origin has no path' });
+  await fill({ origin: 'https://new.example/page' });
+  await click('add-origin');
+  await server.received('PUT /api/embedding');
+  await showsAlert('an origin has no path');
+  expect(await valueOf('origin')).toBe('https://new.example/page');
+});
