@@ -38,7 +38,13 @@ impl Registrar {
             if self.directory.must_register() {
                 tracing::warn!("the cluster declared this node down; registering again");
                 tokio::select! {
+                    biased;
                     () = cancelled.cancelled() => return Ok(()),
+                    // A removal begins by declaring the node down. It then stops in order, and not with a rejection.
+                    () = self.directory.removed() => {
+                        cancelled.cancelled().await;
+                        return Ok(());
+                    }
                     registered = self.register() => registered?,
                 }
             }
