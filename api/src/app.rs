@@ -148,7 +148,8 @@ pub(crate) struct Inner {
     proxies: Proxies,
     /// Cancelled when the node shuts down. Signalling sessions then notify their clients.
     pub(crate) shutdown: CancellationToken,
-    /// Tasks of sessions that have no client connection (WHIP and WHEP). They end after `shutdown`.
+    /// Tasks of sessions that have no client connection (WHIP and WHEP), and requests to learning platforms. They end
+    /// after `shutdown`.
     pub(crate) sessions: TaskTracker,
 }
 

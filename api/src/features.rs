@@ -16,12 +16,14 @@ pub(crate) mod chat;
 pub(crate) mod codes;
 pub(crate) mod files;
 pub(crate) mod handover;
+pub(crate) mod integrations;
 pub(crate) mod livekit;
 pub mod mail;
 pub mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
 pub(crate) mod participants;
+pub(crate) mod platforms;
 pub(crate) mod policies;
 pub(crate) mod polls;
 pub(crate) mod privacy;
@@ -48,6 +50,7 @@ use crate::http::problem::Problem;
 use crate::limits::rate::Limits;
 use codes::guesses::Guesses;
 use participants::audience::Audience;
+use platforms::documents::Downloads;
 use reactions::collector::Reactions;
 use recordings::media::IndexCache;
 use whiteboards::Whiteboards;
@@ -73,6 +76,9 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Codes and personal rooms", codes::routes::endpoints()),
         tagged("Files", files::routes::endpoints()),
         tagged("Email", mail::routes::endpoints()),
+        tagged("Integrations", integrations::routes::endpoints()),
+        tagged("Integrations", integrations::embedding::endpoints()),
+        tagged("Learning platforms", platforms::routes::endpoints()),
         tagged("LiveKit", livekit::endpoints()),
         tagged("Meetings", meetings::routes::endpoints()),
         tagged("Moderation", moderation::routes::endpoints()),
@@ -104,6 +110,7 @@ pub(crate) fn state(limits: Limits, whiteboards: Whiteboards) -> Extensions {
     state.insert(Arc::new(Reactions::default()));
     state.insert(Arc::new(IndexCache::default()));
     state.insert(Arc::new(SlideCache::default()));
+    state.insert(Arc::new(Downloads::default()));
     state.insert(Arc::new(whiteboards));
     state
 }

@@ -26,8 +26,10 @@ use crate::http::listener::HttpsListener;
 use crate::http::{accept, assets, compression};
 use crate::input::path::tidy_uri;
 use crate::settings::Settings;
+use crate::transports::bigbluebutton;
 use crate::transports::forward::ForwardedRequests;
 use crate::transports::livekit;
+use crate::transports::lti;
 use crate::transports::node_url::{self, SessionRoutes};
 use crate::transports::socket_io::SocketIo;
 use crate::transports::websocket::upgrade;
@@ -144,6 +146,8 @@ impl Server {
         routes::routes(&self.app)
             .merge(assets::routes())
             .merge(features::streams::watch::routes())
+            .merge(bigbluebutton::routes())
+            .merge(lti::routes())
             .merge(sessions)
             .merge(livekit)
     }
@@ -186,6 +190,7 @@ impl Server {
             let audience = shutdown.run_until_cancelled(app.feature::<Audience>().run(app.directory(), app.media()));
             let reactions = app.feature::<Reactions>().run(app.directory(), shutdown.clone());
             let search = shutdown.run_until_cancelled(app.refresh_caches());
+            sessions.spawn(shutdown.clone().run_until_cancelled_owned(bigbluebutton::callbacks::run(app.clone())));
             let serving_other = join(OptionFuture::from(serving_other), OptionFuture::from(serving_https));
             tokio::join!(serving, serving_other, hub.run(shutdown.clone()), audience, reactions, search);
             sessions.close();

@@ -15,6 +15,7 @@ use crate::auth::{Issuer, Keyring, Provider, SamlProvider, TokenKeys};
 pub use crate::client_address::parse_proxy;
 pub use crate::limits::rate::Limits;
 use crate::ports::ldap::Ldap;
+use crate::ports::web::WebClient;
 pub use webhooks::ReceiverRules;
 
 /// Settings of the HTTP server and of signalling.
@@ -44,6 +45,8 @@ pub struct Settings {
     pub limits: Limits,
     /// Additional origins that can use the API from a browser (CORS), such as `https://app.example.org`.
     pub origins: Vec<HeaderValue>,
+    /// Whether pages on this machine can use the API and embed calls. Meant for development.
+    pub loopback_origins: bool,
     /// Addresses of trusted proxies, whose `X-Forwarded-For` header is used.
     pub proxies: Vec<IpNet>,
     /// Addresses of load balancers, whose PROXY protocol header is used.
@@ -87,6 +90,8 @@ pub struct Settings {
     pub tenant_streams: u32,
     /// The allowed webhook receivers and RTMP targets.
     pub receivers: ReceiverRules,
+    /// Sends requests to learning platforms, at the addresses that `receivers` allows.
+    pub platform_client: Option<Arc<dyn WebClient>>,
     /// The keys that encrypt personal data in the audit trail. They must be the same on all nodes of the cluster.
     pub keyring: Arc<Keyring>,
 }
@@ -109,6 +114,7 @@ impl Settings {
             saml: Vec::new(),
             limits: Limits::NONE,
             origins: Vec::new(),
+            loopback_origins: false,
             proxies: Vec::new(),
             proxy_protocol: Vec::new(),
             next_request_within: Duration::from_secs(75),
@@ -129,6 +135,7 @@ impl Settings {
             cdn_url: None,
             tenant_streams: 20,
             receivers: ReceiverRules::default(),
+            platform_client: None,
             keyring,
         }
     }

@@ -72,7 +72,8 @@ async fn forged_tokens_are_rejected_by_every_endpoint() {
         let ask = async |token: &str| world.ask_as(method, &path, Some(token), kind, body.clone()).await;
         // Participants use their room token within the meeting, also for WHIP and WHEP. `rights.rs` covers that.
         let takes_room_token = route.contains("{meeting_id}") && !is_join && !path.ends_with("/preview");
-        let is_public = method == "GET" && ["/preview", "/branding", "/{code}"].iter().any(|end| route.ends_with(end));
+        let is_public = method == "GET"
+            && ["/preview", "/branding", "/{code}", "}/embedding"].iter().any(|end| route.ends_with(end));
         for (why, token) in &bad {
             // An empty token counts as no token.
             if takes_room_token && why == "a room token" || token.is_empty() && is_public {

@@ -232,6 +232,7 @@ fn new_key(id: KeyId) -> ApiKey {
         created_at: Timestamp::default(),
         expires_at: None,
         created_by: None,
+        platform: None,
     }
 }
 

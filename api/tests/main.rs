@@ -2,6 +2,7 @@
 
 mod access;
 mod balance;
+mod bigbluebutton;
 mod bot;
 mod client_types;
 mod compression;
@@ -15,6 +16,7 @@ mod large_rosters;
 mod limits;
 mod livekit;
 mod log_entries;
+mod lti;
 mod model;
 mod moving;
 mod node_url;

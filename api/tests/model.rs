@@ -45,6 +45,9 @@ fn seeds() -> Range<u64> {
 
 async fn play(kind: Kind, seed: u64) -> Outcome {
     let (mut random, mut school) = (Rng::with_seed(seed * 3 + kind as u64), School::new(kind).await?);
+    if kind.is_application() {
+        school.play(Step::Start).await?;
+    }
     if kind != Kind::PersonalRoom && seed % 2 == 1 {
         school.play(Step::Set(Limit::WaitingRoom)).await?;
     }
@@ -97,6 +100,21 @@ async fn access_to_a_series_follows_the_rules() {
 #[tokio::test]
 async fn access_to_a_personal_room_follows_the_rules() {
     check(async |seed| play(Kind::PersonalRoom, seed).await).await;
+}
+
+#[tokio::test]
+async fn access_through_join_links_follows_the_rules() {
+    check(async |seed| play(Kind::JoinLinks, seed).await).await;
+}
+
+#[tokio::test]
+async fn access_through_bigbluebuttons_api_follows_the_rules() {
+    check(async |seed| play(Kind::BigBlueButton, seed).await).await;
+}
+
+#[tokio::test]
+async fn access_through_lti_follows_the_rules() {
+    check(async |seed| play(Kind::Lti, seed).await).await;
 }
 
 #[tokio::test]

@@ -27,6 +27,7 @@ READERS = [
     ("api/*.test.ts api/web/src/testing/*", "web"),
     ("api/web/* api/client/*", f"not {WITHOUT_WEB_CLIENT}"),
     ("tests/browser/lib/* tests/browser/measure/* tests/browser/run", "browser programs"),
+    ("docs/developers/example/*", "browser"),
     # Each of these is an input of its own unit.
     ("tests/browser/*.mjs", ""),
     ("tests/archives/*", "archives"),

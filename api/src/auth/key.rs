@@ -14,7 +14,8 @@ use super::user::User;
 const BYTES: usize = 32;
 
 /// Creates an API key: the string to give to the application, and the digest to store.
-pub(crate) fn mint(id: KeyId) -> Option<(String, [u8; 32])> {
+#[must_use]
+pub fn mint(id: KeyId) -> Option<(String, [u8; 32])> {
     let mut bytes = [0; BYTES];
     aws_lc_rs::rand::fill(&mut bytes).ok()?;
     let secret = URL_SAFE_NO_PAD.encode(bytes);
@@ -33,15 +34,7 @@ pub(crate) fn verify(key: &ApiKey, secret: &str, now: Timestamp) -> Result<User,
     if key.expires_at.is_some_and(|end| end <= now) {
         return Err(TokenError::Expired);
     }
-    Ok(User {
-        id: key.user.clone(),
-        tenant: key.tenant.clone(),
-        name: Some(key.name.clone()),
-        email: None,
-        user_type: key.user_type.clone(),
-        other_emails: Vec::new(),
-        picture: None,
-    })
+    Ok(key.into())
 }
 
 pub(super) fn hash(secret: &str) -> [u8; 32] {

@@ -1,6 +1,8 @@
 //! Access rules for recordings.
 
-use plenary_directory::model::{MeetingId, Participant, ParticipantId, Recording, RecordingAccess, RecordingStatus};
+use plenary_directory::model::{
+    MeetingId, Participant, ParticipantId, Recording, RecordingAccess, RecordingId, RecordingStatus,
+};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -21,6 +23,8 @@ pub(crate) enum Watcher {
     /// A caller who may play one recording because it is shared. Holds
     /// [`plenary_directory::model::RecordingShare::revision`].
     Shared(u64),
+    /// A caller with a learning platform's [link](super::playback_link) to one recording.
+    Platform { recording: RecordingId, is_host: bool },
     /// An administrator of the tenant.
     Administrator {
         /// [`plenary_directory::model::Account::password_revision`] if they have an account on this cluster. It is
@@ -43,7 +47,7 @@ impl Watcher {
                 let account = state.account(&record.tenant, &record.creator);
                 account.is_some_and(|one| one.password_revision == revision) && Self::Creator.sees_all(state, meeting)
             }
-            Self::Invited | Self::Shared(_) => false,
+            Self::Invited | Self::Shared(_) | Self::Platform { .. } => false,
             Self::Administrator { account: None } => true,
             Self::Administrator { account: Some(revision) } => state
                 .accounts(&record.tenant)
@@ -61,15 +65,20 @@ impl Watcher {
         if recording.status != RecordingStatus::Ready {
             return None;
         }
+        // A hold postpones erasures. People who asked for one must not be shown to others in the meantime.
+        let awaits_erasure = recording.is_held && state.erasures(recording).next().is_some();
         match self {
+            Self::Platform { recording: id, is_host } => {
+                let meeting = state.meeting(recording.meeting).filter(|_| id == recording.id && !awaits_erasure)?;
+                let access = if is_host { RecordingAccess::Tracks } else { state.attendee_access(recording, meeting) };
+                Some(access).filter(|access| *access != RecordingAccess::Hosts)
+            }
             Self::Participant(id) => {
                 let meeting = state.meeting(recording.meeting)?;
                 let is_admitted = !state.is_withheld(recording, meeting) && was_recorded_with(state, recording, id);
                 is_admitted.then(|| state.attendee_access(recording, meeting))
             }
             Self::Shared(revision) => {
-                // A hold postpones erasures. People who asked for one must not be shown to others in the meantime.
-                let awaits_erasure = recording.is_held && state.erasures(recording).next().is_some();
                 let share = state.recording_share(recording.meeting, recording.id)?;
                 (share.revision == revision && !awaits_erasure).then(|| state.share_access(share))
             }
@@ -89,7 +98,7 @@ impl Watcher {
 
     /// Whether the caller sees the recording only because it is shared.
     pub(crate) const fn is_by_share(self) -> bool {
-        matches!(self, Self::Shared(_))
+        matches!(self, Self::Shared(_) | Self::Platform { .. })
     }
 
     /// The caller's participant id, if they have a participant record.
@@ -100,6 +109,7 @@ impl Watcher {
             | Self::CreatorWithAccount(_)
             | Self::Invited
             | Self::Shared(_)
+            | Self::Platform { .. }
             | Self::Administrator { .. } => None,
         }
     }

@@ -1,7 +1,7 @@
-//! The secrets of LiveKit keys and webhooks. Nodes sign with them, so the directory can't store just their hashes.
+//! The secrets of LiveKit keys, BigBlueButton keys and webhooks. Nodes sign with them, so the directory can't store just their hashes.
 //! It stores them encrypted, and each can be decrypted only for its own record.
 
-use plenary_directory::model::{KeyId, LiveKitKey, WebhookId};
+use plenary_directory::model::{ApiKey, KeyId, LiveKitKey, Platform, WebhookId};
 use plenary_directory::state::{Command, LiveKitCommand, State, WebhookCommand, WebhookSecret};
 
 use super::sealing;
@@ -51,6 +51,17 @@ impl SigningSecrets {
             Some(sealed) => sealing::open(&self.first_secret, &key_label(key.id), sealed),
             None => Some(key.plain_secret.clone().into_bytes()),
         }
+    }
+
+    pub(crate) fn protect_platform(&self, key: KeyId, secret: &str) -> Platform {
+        Platform::BigBlueButton { sealed_secret: self.seal(&platform_label(key), secret.as_bytes()) }
+    }
+
+    /// The shared secret of a key for BigBlueButton's API. `None` for other keys.
+    #[must_use]
+    pub fn of_platform(&self, key: &ApiKey) -> Option<Vec<u8>> {
+        let Some(Platform::BigBlueButton { sealed_secret }) = &key.platform else { return None };
+        self.open(&platform_label(key.id), sealed_secret)
     }
 
     /// A secret of a webhook. `None` if another cluster has encrypted it.
@@ -106,6 +117,10 @@ impl SigningSecrets {
 
 fn key_label(key: KeyId) -> String {
     format!("plenary LiveKit key\0{key}")
+}
+
+fn platform_label(key: KeyId) -> String {
+    format!("plenary BigBlueButton key\0{key}")
 }
 
 fn webhook_label(webhook: WebhookId) -> String {

@@ -40,6 +40,8 @@ pub(super) const TICKET_AUDIENCE: &str = "plenary-resume";
 pub(super) const FILE_AUDIENCE: &str = "plenary-file";
 pub(super) const RECORDING_AUDIENCE: &str = "plenary-recording";
 pub(super) const REJOIN_AUDIENCE: &str = "plenary-rejoin";
+pub(super) const JOIN_LINK_AUDIENCE: &str = "plenary-join-link";
+pub(super) const PLAYBACK_AUDIENCE: &str = "plenary-playback";
 
 /// The lifetime of a room token.
 const ROOM_LIFETIME: Duration = Duration::from_mins(10);
@@ -148,6 +150,8 @@ pub struct Tokens {
     pub(super) file: Verifier,
     pub(super) recording: Verifier,
     pub(super) rejoin: Verifier,
+    pub(super) join_link: Verifier,
+    pub(super) playback: Verifier,
     invited: Verifier,
     issuers: Vec<Issuer>,
 }
@@ -222,6 +226,8 @@ impl Tokens {
         let mut invited = verifier(INVITED_AUDIENCE);
         // Invitation tokens have no expiry time. They stay valid while the invitation exists in the directory.
         invited.validation.set_required_spec_claims(&["aud"]);
+        let mut playback = verifier(PLAYBACK_AUDIENCE);
+        playback.validation.set_required_spec_claims(&["aud"]);
         Self {
             keys: keys.clone(),
             user: verifier(USER_AUDIENCE),
@@ -232,6 +238,8 @@ impl Tokens {
             file: verifier(FILE_AUDIENCE),
             recording: verifier(RECORDING_AUDIENCE),
             rejoin: verifier(REJOIN_AUDIENCE),
+            join_link: verifier(JOIN_LINK_AUDIENCE),
+            playback,
             invited,
             issuers: Vec::new(),
         }
@@ -253,8 +261,9 @@ impl Tokens {
     /// Checks expiry against this clock instead of the system clock.
     #[must_use]
     pub fn with_clock(mut self, clock: &Clock) -> Self {
-        let Self { user, room, sign_in, reset, ticket, file, recording, rejoin, invited, .. } = &mut self;
-        for verifier in [user, room, sign_in, reset, ticket, file, recording, rejoin, invited] {
+        let Self { user, room, sign_in, reset, ticket, file, recording, rejoin, join_link, playback, invited, .. } =
+            &mut self;
+        for verifier in [user, room, sign_in, reset, ticket, file, recording, rejoin, join_link, playback, invited] {
             verifier.clock = clock.clone();
         }
         self.issuers = self.issuers.into_iter().map(|issuer| issuer.with_clock(clock.clone())).collect();
@@ -462,7 +471,7 @@ fn hs256_validation(audience: &str) -> Validation {
     validation
 }
 
-pub(super) fn expiry(now: Timestamp, lifetime: Duration) -> i64 {
+pub(crate) fn expiry(now: Timestamp, lifetime: Duration) -> i64 {
     (now.millis() / 1000).saturating_add(i64::try_from(lifetime.as_secs()).unwrap_or(i64::MAX))
 }
 

@@ -1,6 +1,6 @@
 //! The user represented by a token, an API key or an account.
 
-use plenary_directory::model::{Account, TenantId, UserId, UserKind};
+use plenary_directory::model::{Account, ApiKey, TenantId, UserId, UserKind};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
@@ -57,9 +57,21 @@ impl User {
         self.is_guest() && self.id.kind() == UserKind::Guest
     }
 
+    /// Whether the user belongs to the organisation: they are in its user directory, and may read it.
+    pub(crate) fn is_member(&self) -> bool {
+        !self.is_guest() && self.id.integration_identity().is_none()
+    }
+
     /// Whether the user is a guest. Guests do not appear in the user directory.
     pub(crate) fn is_guest(&self) -> bool {
         self.user_type.as_deref() == Some(GUEST)
+    }
+}
+
+impl From<&ApiKey> for User {
+    fn from(key: &ApiKey) -> Self {
+        let (name, user_type) = (Some(key.name.clone()), key.user_type.clone());
+        Self { name, user_type, ..Self::new(key.user.clone(), key.tenant.clone()) }
     }
 }
 

@@ -229,7 +229,9 @@ impl UserRules {
 /// Whether an issuer must not use this id. `own_ids` includes those that this cluster gives to its users and keys.
 fn is_reserved(id: &UserId, own_ids: bool) -> bool {
     match id.kind() {
-        UserKind::ApplicationUser(_) | UserKind::Application => true,
+        UserKind::ApplicationUser(_) | UserKind::Application | UserKind::Integration | UserKind::IntegrationUser => {
+            true
+        }
         UserKind::Account | UserKind::Guest => own_ids,
         UserKind::Address(_) | UserKind::External => {
             own_ids && id.as_str().parse::<KeyId>().is_ok_and(|key| key.to_string() == id.as_str())

@@ -1,5 +1,6 @@
 //! Accounts, sign-in, API keys, guest tokens and user search.
 
+mod application;
 mod errors;
 pub(crate) mod guest;
 pub(crate) mod import;

@@ -16,6 +16,7 @@ use rust_embed::EmbeddedFile;
 
 use super::compression;
 use super::entity_tag::Condition;
+use super::framing;
 use super::manifest::manifest;
 use super::origin::{is_forwarded_from_https, node_origins};
 use super::path::Path;
@@ -64,7 +65,7 @@ pub(crate) fn routes() -> Router<App> {
     let docs = get(async |app: App, headers: HeaderMap| page(&app, &headers, "docs.html", DOCS_POLICY));
     Router::new()
         .route("/", get(client))
-        .route("/m/{meeting_id}", get(client))
+        .route("/m/{meeting_id}", get(call))
         .route("/m/{meeting_id}/recordings", get(client))
         .route("/m/{meeting_id}/recordings/{recording_id}", get(client))
         .route("/m/{meeting_id}/details", get(client))
@@ -78,6 +79,8 @@ pub(crate) fn routes() -> Router<App> {
         .route("/admin/{section}", get(client))
         .route("/login", get(client))
         .route("/reset", get(client))
+        .route("/lti", get(client))
+        .route("/lti/login", get(lti_login))
         .route("/webhooks", get(client))
         .route("/invite/", get(client))
         // Links created by version 0.1 have the secret in the path.
@@ -106,6 +109,20 @@ async fn client(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) 
         Some(problem) => Ok(starting::page(&problem)),
         None => page(&app, &headers, "index.html", &client_policy(&app, address, &headers)),
     }
+}
+
+/// Like [`client`], for the page of a call, which the tenant's allowed origins may frame.
+async fn call(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    let ancestors = match uri.path().rsplit('/').next().and_then(|id| id.parse().ok()) {
+        Some(meeting) => framing::ancestors(&app, meeting, address).await.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    framing::allow(client(app, address, uri, headers).await?, &ancestors.join(" "))
+}
+
+/// Any platform may frame the first page of an LTI launch, because in a frame it only offers a new window.
+async fn lti_login(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    framing::allow(client(app, address, uri, headers).await?, "*")
 }
 
 /// A content security policy that lets the web client connect to all nodes, since a call can fail over to any of them.

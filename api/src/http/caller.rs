@@ -16,11 +16,13 @@ use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
 use super::envelope::{CountedAction, IDEMPOTENCY_KEY, RequestContext, short_hash};
+use super::link_token::LinkedCaller;
 use super::origin::cookie_token;
 use super::problem::{Code, Problem};
 use super::provider_ids;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::join_link::is_link_token;
 use crate::auth::request_key::RequestKey;
 use crate::auth::{AccountToken, DEFAULT_TENANT, SessionToken, TokenError, User, VerifiedToken, parse_key, verify_key};
 use crate::client_address::ClientAddress;
@@ -142,7 +144,7 @@ impl SignedInUser {
         let key = bearer_token(parts)?.or_else(|| cookie_token(parts)).and_then(parse_key).map(|(id, _)| id);
         let actor = Actor { key, ..Actor::user(&user, address) };
         let requester = Requester::new(app, user.tenant.clone(), actor, user.id.as_str(), parts)?;
-        Ok(Self { requester: Requester { reads_directory: !user.is_guest(), ..requester }, user })
+        Ok(Self { requester: Requester { reads_directory: user.is_member(), ..requester }, user })
     }
 
     /// Signs in a host who is in a meeting and sent their room token instead of a user token.
@@ -268,7 +270,7 @@ pub(crate) fn normalised(state: &State, user: User) -> User {
 
 /// Returns a state that includes the revision at which a token was issued, since this node may lag behind. If the
 /// cluster has not reached that revision either, it was restored from an earlier backup, and the token is invalid.
-async fn state_at(app: &App, revision: u64, address: ClientAddress) -> Result<Arc<State>, Problem> {
+pub(super) async fn state_at(app: &App, revision: u64, address: ClientAddress) -> Result<Arc<State>, Problem> {
     let mut state = app.directory().read_local();
     if state.revision() < revision {
         count_anonymous(app, address)?;
@@ -362,6 +364,9 @@ impl FromRequestParts<App> for MaybeCaller {
             }
             return Ok(Self(user));
         };
+        if is_link_token(token) {
+            return Box::pin(LinkedCaller::from_request_parts(parts, app)).await.map(|caller| Self(Some(caller.1)));
+        }
         let user = identify(app, token, &parts.method, address).await?;
         // Requests with API keys are not rate-limited, because one application can act for many people.
         if parse_key(token).is_none() {
@@ -382,7 +387,7 @@ fn hash_idempotency_key(headers: &HeaderMap, tenant: &str, id: &str) -> Result<O
 }
 
 /// The key for a user's rate limits.
-fn quota_key(user: &User) -> String {
+pub(super) fn quota_key(user: &User) -> String {
     format!("{} {}", user.tenant, user.id)
 }
 

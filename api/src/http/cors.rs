@@ -8,7 +8,7 @@ use axum::http::{HeaderValue, Method};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::origin::{self, node_origins};
-use super::{envelope, revision};
+use super::{envelope, framing, revision};
 use crate::app::App;
 use crate::client_address::ClientAddress;
 
@@ -20,6 +20,7 @@ pub(crate) fn cors(app: &App) -> CorsLayer {
     let is_allowed = move |origin: &HeaderValue, _: &Parts| {
         let local = ClientAddress(Some(Ipv4Addr::LOCALHOST.into()));
         app.settings.origins.contains(origin)
+            || app.settings.loopback_origins && origin.to_str().is_ok_and(framing::is_loopback)
             || site.as_ref().is_some_and(|site| site == origin)
             || node_origins(&app, local).iter().any(|node| node == origin)
     };

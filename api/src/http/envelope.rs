@@ -223,8 +223,8 @@ pub(crate) async fn finish_response(app: App, request: Request, next: Next) -> R
     headers.entry(CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     assets::set_security_headers(headers);
     // Watch pages are meant to be embedded.
-    if uri.path().starts_with("/live/") {
-        headers.remove(axum::http::header::X_FRAME_OPTIONS);
+    if uri.path().starts_with("/live/") || response.extensions().get::<super::framing::Frameable>().is_some() {
+        response.headers_mut().remove(axum::http::header::X_FRAME_OPTIONS);
     }
     response
 }

@@ -1,9 +1,17 @@
 //! HTTP requests to other servers, such as identity providers.
 
 use std::io;
+use std::time::Duration;
 
 use axum::http::{Request, Response};
 use futures_util::future::BoxFuture;
+
+/// An extension of a request to a learning platform, which replaces the client's default limits.
+#[derive(Debug, Clone, Copy)]
+pub struct ResponseLimits {
+    pub bytes: usize,
+    pub time: Duration,
+}
 
 /// An HTTP client that limits the duration of requests and the size of responses, and follows no redirects.
 pub trait WebClient: Send + Sync + 'static {

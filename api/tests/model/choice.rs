@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 
-use super::facts::{Content, Facts, Kind, Limit, Person, Policy, Rights, Secret, Status, Via};
+use super::facts::{Content, Facts, Kind, Limit, Meeting, Person, Policy, Rights, Secret, Status, Via};
 use super::steps::Step;
 use crate::support::campus::{RIGHTS, strictest_settings};
 
@@ -15,10 +15,29 @@ fn choose(candidates: impl Iterator<Item = Candidate>, random: &mut Rng) -> Step
 }
 
 pub(crate) fn any_step(facts: &Facts, random: &mut Rng) -> Step {
+    if facts.kind.is_application() {
+        return step_of_application(facts, random);
+    }
     let personal = Person::ALL
         .into_iter()
         .flat_map(|who| [in_call(facts, who), of_attendee(facts, who), invitations(facts, who), of_user(facts, who)]);
     choose(personal.flatten().chain(of_meeting(facts)), random)
+}
+
+/// The application's users, and two who have no link.
+fn step_of_application(facts: &Facts, random: &mut Rng) -> Step {
+    let people = [Person::Teacher, Person::Learner, Person::OtherLearner, Person::Member, Person::Guest];
+    let personal = people.into_iter().flat_map(|who| [in_call(facts, who), of_attendee(facts, who)]).flatten();
+    let Meeting { status, call, .. } = facts.meeting();
+    let is_fit = |(step, ..): &Candidate| {
+        // A platform's meeting has one recording, is never reopened, and ends if short waits add up.
+        let is_repeated = matches!(step, Step::Abandon) && call.is_empty();
+        let needs_own_meeting = is_repeated || matches!(step, Step::Record | Step::Reopen);
+        !(matches!(step, Step::StartStream | Step::Lift(Limit::NoGuests))
+            || needs_own_meeting && facts.kind.is_platform())
+    };
+    let own = [(Step::Start, 80, *status == Status::Ended), (Step::ReplaceApplicationKey, 4, *status == Status::Live)];
+    choose(personal.chain(of_meeting(facts)).filter(is_fit).chain(own), random)
 }
 
 /// A step that leaves the users and the call as the campus needs them.
@@ -36,7 +55,8 @@ pub(crate) fn change_of_rights(random: &mut Rng) -> Step {
 
 pub(crate) fn search(facts: &Facts, random: &mut Rng) -> Step {
     let weight = |who| if facts.meeting().has_seen(who) { 10 } else { 1 };
-    choose(Person::ALL.into_iter().map(|who| (Step::Search(who), weight(who), who != facts.creator())), random)
+    let is_other = |who: Person| who != facts.creator() && (!who.is_linked() || facts.kind.is_application());
+    choose(Person::ALL.into_iter().map(|who| (Step::Search(who), weight(who), is_other(who))), random)
 }
 
 pub(crate) fn policy(random: &mut Rng) -> Policy {
@@ -91,7 +111,8 @@ fn of_meeting(facts: &Facts) -> Vec<Candidate> {
 }
 
 fn is_available(facts: &Facts, who: Person) -> bool {
-    who != Person::Stranger && !facts.is_out(who) && (!who.has_token() || facts.user_ids.contains_key(&who))
+    let takes_part = who != Person::Stranger && (!who.is_linked() || facts.kind.is_application());
+    takes_part && !facts.is_out(who) && (!who.has_token() || facts.user_ids.contains_key(&who))
 }
 
 fn invitations(facts: &Facts, who: Person) -> Vec<Candidate> {
@@ -114,7 +135,7 @@ fn can_knock(facts: &Facts, who: Person, via: Via) -> bool {
         Via::LiveKit => is_outside && who == Person::AppUser,
         Via::Page | Via::SocketIo => {
             let is_guest = matches!(who, Person::Guest | Person::OtherGuest) && !meeting.blocked.contains(&who);
-            is_outside && (who.has_token() || is_guest || meeting.invited.contains(&who))
+            is_outside && (who.has_token() || who.is_linked() || is_guest || meeting.invited.contains(&who))
         }
         Via::Viewer | Via::Whip | Via::Whep => {
             let is_open = call.devices.contains_key(&(who, via)) || via == Via::Viewer && call.viewers.contains(&who);

@@ -14,6 +14,24 @@ pub(crate) enum Kind {
     Single,
     Series,
     PersonalRoom,
+    /// A series of an application that uses the REST API.
+    JoinLinks,
+    BigBlueButton,
+    Lti,
+}
+
+impl Kind {
+    pub(crate) const fn is_series(self) -> bool {
+        matches!(self, Self::Series | Self::JoinLinks)
+    }
+
+    pub(crate) const fn is_platform(self) -> bool {
+        matches!(self, Self::BigBlueButton | Self::Lti)
+    }
+
+    pub(crate) fn is_application(self) -> bool {
+        self == Self::JoinLinks || self.is_platform()
+    }
 }
 
 pub(crate) type Rights = BTreeSet<&'static str>;
@@ -61,8 +79,10 @@ impl Facts {
         self.meetings.last_mut().unwrap()
     }
 
+    /// An application never attends, so its teacher plays this part.
     pub(crate) fn creator(&self) -> Person {
-        self.recipient.unwrap_or(Person::Host)
+        let first = if self.kind.is_application() { Person::Teacher } else { Person::Host };
+        self.recipient.unwrap_or(first)
     }
 
     pub(crate) fn user_type(&self, who: Person) -> &'static str {

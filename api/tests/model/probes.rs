@@ -93,6 +93,13 @@ impl School {
             | Secret::MailLink(meeting) => {
                 return self.try_in_meeting(credential, &self.facts.meetings[meeting]).await;
             }
+            Secret::JoinLink(own) => {
+                let others = self.facts.meetings.iter().enumerate().filter(|(place, _)| *place != own);
+                for path in others.map(|(_, other)| format!("meeting/{}", other.id)).chain(["me".to_owned()]) {
+                    compare(&format!("read {path}"), node.read(&path, token).await.is_some(), false)?;
+                }
+                return self.try_in_meeting(credential, &self.facts.meetings[own]).await;
+            }
             Secret::None | Secret::UserToken => {
                 for meeting in &self.facts.meetings {
                     self.try_in_meeting(credential, meeting).await?;
@@ -124,7 +131,8 @@ impl School {
         let is_welcome = self.facts.is_expected(owner, meeting) && !meeting.shuts_out(owner);
         let is_in_use = matches!(secret, Secret::RoomToken(_)) && is_present
             || matches!(secret, Secret::ViewerToken(_)) && meeting.call.viewers.contains(&owner);
-        let is_owed = secret == Secret::UserToken && (is_welcome || is_present) || is_in_use && is_newest;
+        let is_owed = matches!(secret, Secret::UserToken | Secret::JoinLink(_)) && (is_welcome || is_present)
+            || is_in_use && is_newest;
         Claim { who, is_owed: is_owed && meeting.status != Status::Deleted }
     }
 

@@ -56,6 +56,7 @@ impl Facts {
             | Secret::UserToken
             | Secret::RoomToken(_)
             | Secret::RejoinToken(_)
+            | Secret::JoinLink(_)
             | Secret::CalendarFeed
             | Secret::RoomCode
             | Secret::MailedResetLink => true,
@@ -86,9 +87,10 @@ impl Facts {
         if self.may_moderate(who, meeting) || via.is_direct() && meeting.call.admitted.contains(&who) {
             return Entry::Enters;
         }
-        let is_invited = meeting.invited.contains(&who);
+        let is_invited = meeting.invited.contains(&who) || who.is_linked();
+        let needs_link = self.kind.is_application() && !is_invited && !self.is_admin(who);
         let sends_password = who.knows_password() && !matches!(via, Via::Whip | Via::Whep);
-        if meeting.has(Limit::NoGuests) && who.is_anonymous()
+        if meeting.has(Limit::NoGuests) && (who.is_anonymous() || needs_link)
             || meeting.has(Limit::Password) && !is_invited && !sends_password
         {
             return Entry::Refused;

@@ -16,6 +16,7 @@ use super::facts::{Facts, Kind, Person, Secret};
 use super::node::Node;
 use super::steps::Step;
 use crate::features::profiles::mock_provider::MockProvider;
+use crate::lti::platform::MockPlatform;
 use crate::support::World;
 use crate::support::campus::Campus;
 
@@ -33,6 +34,9 @@ pub(crate) struct School {
     /// The token of an administrator who takes no part in meetings, and their LiveKit key.
     pub(crate) operator: String,
     pub(crate) livekit_key: Value,
+    /// The key of the application that owns the meetings, if one does.
+    pub(crate) application_key: Value,
+    pub(crate) lti: Arc<MockPlatform>,
     pub(crate) played: Vec<Step>,
     millis: Arc<AtomicI64>,
 }
@@ -53,6 +57,8 @@ impl School {
         world.settings.sends_mails = true;
         world.settings.url = Some(SITE.to_owned());
         world.settings.providers = std::iter::once(provider.registered()).collect();
+        let lti = MockPlatform::new("https://lms.example.org");
+        world.settings.platform_client = Some(Arc::clone(&lti) as _);
         copy.settings = world.settings.clone();
         copy.services.storage = Arc::clone(&world.services.storage);
         let operator = external_token(&world, "operator", "operator@example.org".to_owned(), "admin");
@@ -67,11 +73,26 @@ impl School {
         ];
         let (facts, clients, played) =
             (Facts { kind, user_types: users.into(), ..Facts::default() }, Vec::new(), Vec::new());
-        let mut school =
-            Self { facts, node, copy, clients, campus: None, provider, operator, livekit_key, played, millis };
+        let mut school = Self {
+            facts,
+            node,
+            copy,
+            clients,
+            campus: None,
+            provider,
+            operator,
+            livekit_key,
+            application_key: Value::Null,
+            lti,
+            played,
+            millis,
+        };
         school.facts.issue(Person::Stranger, Secret::None, "");
         for (who, _) in users {
             school.sign_in(who).await?;
+        }
+        if kind.is_application() {
+            school.create_application_key().await?;
         }
         school.create_meeting().await?;
         Ok(school)
@@ -102,9 +123,10 @@ impl School {
         }
     }
 
-    /// A person's user token, or else their room token.
+    /// A person's user token or join link, or else their room token.
     pub(crate) fn token(&self, who: Person) -> &str {
-        let secret = if who.has_token() { Secret::UserToken } else { Secret::RoomToken(self.facts.current()) };
+        let in_meeting = if who.is_linked() { Secret::JoinLink } else { Secret::RoomToken };
+        let secret = if who.has_token() { Secret::UserToken } else { in_meeting(self.facts.current()) };
         &self.facts.newest(who, secret).unwrap().text
     }
 

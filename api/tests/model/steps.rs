@@ -1,6 +1,7 @@
 //! The steps of a run. The submodules send their requests, and note their effects in the facts.
 
 mod accounts;
+mod applications;
 mod attendees;
 mod breakouts;
 mod content;
@@ -13,7 +14,7 @@ mod slides;
 mod streams;
 
 use super::Outcome;
-use super::facts::{Kind, Limit, Person, Secret, Status, Via};
+use super::facts::{Limit, Person, Secret, Status, Via};
 use super::school::School;
 
 #[derive(Debug, Clone, Copy)]
@@ -41,6 +42,7 @@ pub(crate) enum Step {
     Delete,
     DeleteRoom,
     OpenLiveKitRoom,
+    ReplaceApplicationKey,
     Transfer(Person),
     TransferAll(Person),
 
@@ -151,7 +153,7 @@ impl School {
             Step::LockPermission(limit) => self.lock_permission(limit).await,
             Step::Start => self.start(false).await,
             Step::Rehearse => self.start(true).await,
-            Step::End if self.facts.kind == Kind::Series => self.end("POST", "/end", Status::Scheduled).await,
+            Step::End if self.facts.kind.is_series() => self.end("POST", "/end", Status::Scheduled).await,
             Step::End => self.end("POST", "/end", Status::Ended).await,
             Step::EndRehearsal => self.end("POST", "/end?keep_scheduled=true", Status::Scheduled).await,
             Step::Reopen => self.end("POST", "/reopen", Status::Scheduled).await,
@@ -164,6 +166,7 @@ impl School {
             }
             Step::DeleteRoom => self.delete_room().await,
             Step::OpenLiveKitRoom => self.open_livekit_room().await,
+            Step::ReplaceApplicationKey => self.replace_application_key().await,
             Step::Transfer(to) => self.transfer(self.path(""), to).await,
             Step::TransferAll(to) => self.transfer(self.user_path("users", self.facts.creator()), to).await,
             Step::Knock(who, via) => self.knock(who, via).await,

@@ -115,6 +115,19 @@ tours! {
         Start, Join(Member, Page), Join(Passerby, Viewer), AddSlides, Search(Member), ShowSlide(1), ShowSlide(3),
         Search(Member), Search(Passerby), Search(Stranger), End, Search(Member),
     ];
+    a_join_link_opens_no_earlier_occurrence in JoinLinks: [
+        InviteWithoutMail(Member), Start, Publish, Record, End, Start, Join(Learner, Page), Join(Member, Page), Publish,
+        Search(Learner), Search(Teacher), Disable(Learner), Enable(Learner), Join(Learner, Page), Erase(Learner),
+    ];
+    a_new_link_leads_around_no_decision_of_a_host in BigBlueButton: [
+        Start, Set(WaitingRoom), Join(Learner, Page), Move(Learner), Knock(Learner, Page), Publish, Search(Learner),
+        Join(OtherLearner, SocketIo), Block(OtherLearner), ReplaceApplicationKey, Knock(OtherLearner, Page), Abandon,
+        Wait(16),
+    ];
+    a_learner_never_takes_over_a_class in Lti: [
+        Start, Join(Learner, Page), Knock(Member, Page), Publish, Leave(Teacher), Wait(16), End, Archive, Start,
+        Join(OtherLearner, Page), Search(OtherLearner),
+    ];
     visitors_of_a_personal_room_stay_apart in PersonalRoom: [
         Start, Join(Guest, Page), Publish, Leave(Guest), Join(Member, SocketIo), Publish, Search(Member), Abandon,
         DeleteRoom,

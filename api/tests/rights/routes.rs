@@ -32,6 +32,8 @@ fn pages(folder: &Path) -> Vec<String> {
     actual.retain(|path| path != "/ws" && !path.starts_with("/node/"));
     // LiveKit's paths take only its tokens, and `livekit/grants.rs` has their table.
     actual.retain(|path| !["/rtc", "/agent", "/twirp/"].iter().any(|start| path.starts_with(start)));
+    // BigBlueButton's paths take no token but a checksum, which `bigbluebutton/keys.rs` covers.
+    actual.retain(|path| !path.starts_with("/bigbluebutton/"));
     actual.sort();
     actual
 }
@@ -102,6 +104,10 @@ pub(crate) async fn actual() -> Table {
     // Single sign-on needs a provider and a reset email needs a mail server, so the tests in `profiles` cover those.
     let paths = paths.filter(|path| !path.starts_with("/api/auth/sso/") && *path != "/api/auth/reset/request");
     let paths = paths.filter(|path| *path != "/api/auth/ldap/test");
+    // Only a platform's meeting has documents, so the tests in `bigbluebutton` cover those.
+    let paths = paths.filter(|path| !path.contains("/{document_id}"));
+    // No caller here is an application or its user, so the tests in `join_links` cover those.
+    let paths = paths.filter(|path| !path.ends_with("/join-links") && !path.ends_with("/link-session"));
     assert_eq!(Vec::from_iter(paths.filter(|path| !path.starts_with("/api/nodes"))), ["/api/auth/password"]);
     actual
 }
@@ -285,6 +291,7 @@ impl Target {
                 "leaver".clone_into(&mut target.id);
             }
             (_, "/api/agenda/hidden/{meeting}") => target.id.clone_from(&scene.meeting),
+            (_, path) if path.contains("/{document_id}") => target.id = scene.share_file(world).await,
             (_, "/admin/{section}") => "users".clone_into(&mut target.id),
             (_, "/api/people/{user_id}" | "/api/people/{user_id}/export") => "attendee".clone_into(&mut target.id),
             ("delete" | "patch", path) if path.starts_with("/wh") => {

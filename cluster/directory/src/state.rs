@@ -79,6 +79,7 @@ pub use features::files::rejection::FileRejection;
 pub use features::files::{FILE_NAME_MAX, FileCommand, MEDIA_TYPE_MAX, MESSAGE_FILES_MAX};
 pub use features::handover::HandoverCommand;
 pub use features::handover::rejection::HandoverRejection;
+pub use features::integrations::IntegrationCommand;
 pub use features::livekit::rejection::LiveKitRejection;
 pub use features::livekit::{
     ClientChange, DispatchChange, LIVEKIT_KEYS_MAX, LIVEKIT_METADATA_BYTES_MAX, LiveKitCommand,
@@ -99,6 +100,11 @@ pub use features::participants::periods::Periods;
 pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
 pub use features::placement::NodeChoice;
+pub use features::platforms::callbacks::{Callback, CallbackKind};
+pub use features::platforms::documents::{DOCUMENTS_MAX, Document};
+pub use features::platforms::{
+    GuestPolicy, PLATFORM_METADATA_BYTES_MAX, PlatformCommand, PlatformMeeting, RoomSettings,
+};
 pub use features::policies::PolicyCommand;
 pub use features::policies::rejection::PolicyRejection;
 pub use features::polls::rejection::PollRejection;
@@ -359,10 +365,22 @@ macro_rules! for_each_table {
             230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
             /// At most one row.
             231 since 5: saml_keys: Table<u32, Arc<crate::state::SamlKey>> => kept,
+            /// See [`State::embedding_origins`]; never empty.
+            232 since 5: embedding_origins: Table<TenantId, Vec<String>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
             /// The live meetings without people or without a host.
             241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
+            242 since 5: platform_meetings: Table<MeetingId, Arc<crate::state::PlatformMeeting>> => deleted_by(delete_platform_meeting),
+            /// The rows of `platform_meetings`, by room.
+            243 since 5: room_meetings: Table<(crate::state::features::platforms::RoomKey, MeetingId), ()> => kept,
+            /// The rows of these four tables are deleted when their meeting ends.
+            244 since 5: room_settings: Table<MeetingId, Arc<crate::state::RoomSettings>> => deleted,
+            245 since 5: open_rooms: Table<crate::state::features::platforms::RoomKey, MeetingId> => kept,
+            246 since 5: room_deadlines: Table<(Timestamp, MeetingId), ()> => kept,
+            247 since 5: documents: Table<(MeetingId, FileId), crate::state::Document> => deleted,
+            /// Pending callbacks, by the number of their kind.
+            248 since 5: callbacks: Table<(MeetingId, u32), crate::state::Callback> => deleted,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
             250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
         }

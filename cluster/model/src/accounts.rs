@@ -1,6 +1,6 @@
 //! Users, built-in accounts for tenants without an identity provider, invitations to create accounts, and API keys.
 
-use super::{InvitationId, KeyId, TenantId, Timestamp, UserId, words};
+use super::{InvitationId, KeyId, Platform, TenantId, Timestamp, UserId, words};
 
 /// A user who signs in with a password.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +58,8 @@ pub struct ApiKey {
     pub expires_at: Option<Timestamp>,
     /// The administrator who created it, if known.
     pub created_by: Option<UserId>,
+    /// Set for the key of a learning platform.
+    pub platform: Option<Platform>,
 }
 
 /// The user type of administrators. Tenants define all other types.

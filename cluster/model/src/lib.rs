@@ -14,6 +14,7 @@ mod files;
 mod folding;
 mod health;
 mod id;
+mod integrations;
 mod lineage;
 mod livekit;
 mod mail;
@@ -58,6 +59,7 @@ pub use id::{
     ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,
     WhiteboardId,
 };
+pub use integrations::{LtiRegistration, Platform};
 pub use livekit::{AgentJob, Dispatch, LiveKitClient, LiveKitKey, LiveKitRoom};
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{
@@ -67,8 +69,8 @@ pub use meetings::{
 pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};
 pub use objects::{ObjectPlace, StorageQuota, StoredObject};
 pub use participants::{
-    Absence, Activity, Departure, Device, LostSession, Participant, ParticipantStatus, Role, Session, StageStatus,
-    Succession, WaitingClient,
+    Absence, Activity, Departure, Device, LinkGrant, LostSession, Participant, ParticipantStatus, Role, Session,
+    StageStatus, Succession, WaitingClient,
 };
 pub use permissions::AttendeePermissions;
 pub use policies::{

@@ -40,6 +40,16 @@ impl Role {
     }
 }
 
+/// What a participant's latest join link gave them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct LinkGrant {
+    /// Hosts can change the participant's role. Their choice stays until a link has another role than this one.
+    pub role: Role,
+    /// The application does not vouch for the name.
+    pub is_guest: bool,
+    pub skips_waiting_room: bool,
+}
+
 /// The connection status of a participant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ParticipantStatus {
@@ -257,6 +267,8 @@ pub struct Participant {
     pub may_use_camera: bool,
     /// Set while an attendee is invited on stage, or has accepted.
     pub stage: Option<StageStatus>,
+    /// Set for an application's user, who comes with a join link.
+    pub link: Option<LinkGrant>,
     /// Whether a host has allowed this participant to write captions.
     pub may_caption: bool,
     /// The sources that hosts have muted since the client last published its tracks. A client that resumes its session
@@ -302,7 +314,8 @@ impl Participant {
         match self.user.as_ref().or(self.device.owner.as_ref()).map(UserId::kind) {
             Some(UserKind::Guest | UserKind::Address(_)) => true,
             Some(UserKind::Account | UserKind::External) => self.device.has_guest_user,
-            Some(UserKind::ApplicationUser(_) | UserKind::Application) => false,
+            Some(UserKind::IntegrationUser) => self.link.map_or(self.device.has_guest_user, |link| link.is_guest),
+            Some(UserKind::ApplicationUser(_) | UserKind::Application | UserKind::Integration) => false,
             // An invited address may belong to an account, and an erased person may have had one.
             None => self.email.is_none() && !self.is_erased,
         }

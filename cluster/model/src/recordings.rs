@@ -61,6 +61,14 @@ pub struct Recording {
 }
 
 impl Recording {
+    /// The length of an ended recording without its pauses, in milliseconds.
+    #[must_use]
+    pub fn recorded_ms(&self) -> u64 {
+        let end = self.ended_at.unwrap_or(self.started_at);
+        let paused = self.pauses.iter().map(|pause| pause.to.unwrap_or(end).millis_since(pause.from));
+        end.millis_since(self.started_at).saturating_sub(paused.sum())
+    }
+
     /// Whether a node must process or reprocess the recording for playback.
     #[must_use]
     pub const fn needs_processing(&self) -> bool {

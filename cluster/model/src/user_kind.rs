@@ -10,6 +10,7 @@ const ERASED: &str = "somebody_";
 const ADDRESS: &str = "mailto:";
 const APPLICATION_USER: &str = "livekit:";
 const APPLICATION: &str = "livekit-key:";
+const INTEGRATION: &str = "plenary-app:";
 
 /// What the form of a [`UserId`] says about its user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,6 +25,10 @@ pub enum UserKind<'i> {
     ApplicationUser(&'i str),
     /// An application's key, which creates meetings and calls the server API.
     Application,
+    /// The API keys with one `application`: `plenary-app:NAME`.
+    Integration,
+    /// A user of such an application: `plenary-app:NAME:ID`.
+    IntegrationUser,
     /// An identity provider chose the id.
     External,
 }
@@ -39,6 +44,8 @@ impl UserId {
             UserKind::ApplicationUser(identity)
         } else if id.starts_with(APPLICATION) {
             UserKind::Application
+        } else if let Some(rest) = id.strip_prefix(INTEGRATION) {
+            if rest.contains(':') { UserKind::IntegrationUser } else { UserKind::Integration }
         } else if uuid(ACCOUNT).is_some_and(|uuid| uuid.get_version_num() == 7) {
             UserKind::Account
         } else if uuid(GUEST).is_some() {
@@ -108,6 +115,31 @@ impl UserId {
         Self::prefixed(APPLICATION, key)
     }
 
+    /// `None` unless the name has 1 to 40 lower-case letters, digits, dots, hyphens and underscores.
+    #[must_use]
+    pub fn of_integration(name: &str) -> Option<Self> {
+        let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'.' | b'-' | b'_');
+        ((1..=40).contains(&name.len()) && name.bytes().all(is_allowed)).then(|| Self::prefixed(INTEGRATION, name))
+    }
+
+    /// `None` if the identity is empty, too long or not printable.
+    #[must_use]
+    pub fn of_integration_user(integration: &Self, identity: &str) -> Option<Self> {
+        format!("{integration}:{identity}").parse().ok().filter(|_| !identity.is_empty())
+    }
+
+    /// The name of the application, for an integration and for its users.
+    #[must_use]
+    pub fn integration_name(&self) -> Option<&str> {
+        self.as_str().strip_prefix(INTEGRATION)?.split(':').next()
+    }
+
+    /// The id by which an integration knows this user.
+    #[must_use]
+    pub fn integration_identity(&self) -> Option<&str> {
+        self.as_str().strip_prefix(INTEGRATION)?.split_once(':').map(|(_, identity)| identity)
+    }
+
     fn prefixed(prefix: &str, id: impl std::fmt::Display) -> Self {
         format!("{prefix}{id}").parse().expect("ids are short and printable")
     }
@@ -126,6 +158,8 @@ mod tests {
         for (id, kind) in [
             ("mailto:ada@example.org", UserKind::Address("ada@example.org")),
             ("livekit:ada", UserKind::ApplicationUser("ada")),
+            ("plenary-app:moodle", UserKind::Integration),
+            ("plenary-app:moodle:urn:7", UserKind::IntegrationUser),
             ("user_123", UserKind::External),
             ("user_00000000000040008000000000000001", UserKind::External),
             ("guest_speaker", UserKind::External),

@@ -16,7 +16,7 @@ use crate::runtime::{Node, Origin};
 use crate::telemetry;
 use crate::workers::driver::primary_address;
 
-/// How long the host's link is valid.
+/// How long the host's link and the API key are valid.
 const HOST_LIFETIME: Duration = Duration::from_hours(7 * 24);
 
 /// Start a single node for development, and print the URL of a meeting and a link for its host.
@@ -52,6 +52,7 @@ impl Dev {
             node.record_role(&host).await?;
             let meeting = node.create_live_meeting("Development meeting", host.id.clone()).await?;
             let (url, token) = (node.meeting_url(meeting), token_of(&host, &data_dir)?);
+            let key = node.replace_development_key(HOST_LIFETIME).await?;
             say(&node.ready_line())?;
             // Scripts read the first URL or the last line of this output, so the host's link must go in between.
             // Otherwise all of a script's clients would join as the same user.
@@ -60,6 +61,7 @@ impl Dev {
             say(
                 "that link also signs you in as an administrator; click the logo before joining to reach the home page",
             )?;
+            say(&format!("API key: {key}"))?;
             if self.livekit {
                 let site = url.split("/m/").next().unwrap_or_default().replacen("http", "ws", 1);
                 say(&format!(

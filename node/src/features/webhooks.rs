@@ -5,7 +5,7 @@
 //!
 //! `receiver` checks the destination and sends the request, and `schedule` decides when to retry.
 
-mod receiver;
+pub(super) mod receiver;
 mod schedule;
 #[cfg(test)]
 mod tests;

@@ -16,6 +16,7 @@ use super::tasks::Tasks;
 use crate::config::{self, Config};
 use crate::features::ldap::{LdapServers, review};
 use crate::features::model_status::ModelStatus;
+use crate::features::platforms::PlatformClient;
 use crate::features::quality::explain::relays::ClusterRelays;
 use crate::features::{accounts, mail};
 use crate::link::StreamKind;
@@ -112,6 +113,8 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         guest_tokens: config.auth.guest_users,
         saml: accounts::saml::providers(config)?,
         development_tokens: config.auth.development_tokens,
+        // Only `plenary dev` sets that.
+        loopback_origins: config.auth.development_tokens,
         livekit_development_key: config.auth.livekit_development_key,
         limits: config.limits,
         origins: http.origins.iter().map(|origin| config::origin(origin)).collect::<Result<_, _>>()?,
@@ -131,6 +134,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         mail_quota: MailQuota { per_user: mail.daily_per_user, per_tenant: mail.daily_per_tenant },
         sender: mail::sender(mail).map_or(defaults.sender, |sender| sender.email.to_string()),
         receivers: config.webhooks.receiver_rules(),
+        platform_client: Some(Arc::new(PlatformClient::new(config.webhooks.receiver_rules()))),
         cdn_url: config.streaming.cdn_base(),
         tenant_streams: if config.streaming.tenant_streams == 0 { u32::MAX } else { config.streaming.tenant_streams },
         speech_recognition: !config.speech.model.is_empty(),

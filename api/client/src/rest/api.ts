@@ -345,7 +345,7 @@ export class Api {
             ...(own.keeps_name === true && { keepsName: own.keeps_name }),
             ...(own.was_removed === true && { wasRemoved: own.was_removed }),
             ...(own.is_connected === true && { isConnected: own.is_connected }),
-            ...('is_in_call' in own && own.is_in_call === true && { isInCall: true as const }),
+            ...(own.is_in_call === true && { isInCall: true as const }),
             ...(own.may_add_device === true && { mayAddDevice: own.may_add_device }),
           };
     return {

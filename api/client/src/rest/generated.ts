@@ -40,6 +40,8 @@ export interface Routes {
   "GET api/branding": Branding;
   "PATCH api/branding": Branding;
   "GET api/codes/{}": CodeTarget;
+  "GET api/embedding": Embedding;
+  "PUT api/embedding": Embedding;
   "GET api/events": EventList;
   "GET api/keys": ListedApiKey[] & { next_cursor?: string };
   "POST api/keys": CreatedApiKey;
@@ -92,6 +94,7 @@ export interface Routes {
   "GET api/meeting/{}/chat/{}/reactions": ReactionList;
   "DELETE api/meeting/{}/chat/{}/reactions/{}": Message | null;
   "PUT api/meeting/{}/chat/{}/reactions/{}": Message | null;
+  "GET api/meeting/{}/embedding": EmbeddingCheck;
   "POST api/meeting/{}/end": EndedMeeting;
   "GET api/meeting/{}/files": FileList & { next_cursor?: string };
   "POST api/meeting/{}/files": UploadedFiles;
@@ -104,7 +107,9 @@ export interface Routes {
   "GET api/meeting/{}/invitation-link": InvitationLink;
   "GET api/meeting/{}/invitees": InviteeList;
   "POST api/meeting/{}/join": MeetingAccess;
+  "POST api/meeting/{}/join-links": JoinLink;
   "POST api/meeting/{}/leave": Departure;
+  "POST api/meeting/{}/link-session": LinkSession;
   "GET api/meeting/{}/live-stats": LiveStatisticsReport;
   "GET api/meeting/{}/occurrences": OccurrenceList;
   "DELETE api/meeting/{}/occurrences/{}": null;
@@ -132,6 +137,9 @@ export interface Routes {
   "PUT api/meeting/{}/participants/{}/stage": null;
   "PUT api/meeting/{}/participants/{}/stage-invitation": null;
   "POST api/meeting/{}/pause": MeetingStatusChange;
+  "GET api/meeting/{}/platform": PlatformRoom | null;
+  "DELETE api/meeting/{}/platform/documents/{}": null;
+  "PUT api/meeting/{}/platform/documents/{}/deck": DocumentDeck;
   "GET api/meeting/{}/polls": MeetingPolls & { next_cursor?: string };
   "POST api/meeting/{}/polls": PollInfo | null;
   "GET api/meeting/{}/polls/export": PollExport;
@@ -296,11 +304,16 @@ export interface AnalyticsReport {
 
 /** An API key, without its secret. */
 export interface ApiKey {
+  /** Present if the key can let an application's users in. */
+  application?: string;
   created_at: string;
   created_by: string | null;
   expires_at: string | null;
   id: string;
+  lti?: LtiRegistration;
   name: string;
+  /** Present for the key of a learning platform. */
+  platform?: PlatformName;
   /** The user that the key acts as. */
   user_id: string;
   user_type: string | null;
@@ -491,13 +504,18 @@ export interface ConsentRecord {
 
 /** An API key, without its secret. */
 export interface CreatedApiKey {
+  /** Present if the key can let an application's users in. */
+  application?: string;
   created_at: string;
   created_by: string | null;
   expires_at: string | null;
   id: string;
-  /** The secret to send as a bearer token. It is shown only once. */
+  /** The secret to send as a bearer token, or BigBlueButton's shared secret; empty for LTI. It is shown only once. */
   key: string;
+  lti?: LtiRegistration;
   name: string;
+  /** Present for the key of a learning platform. */
+  platform?: PlatformName;
   /** The user that the key acts as. */
   user_id: string;
   user_type: string | null;
@@ -567,6 +585,14 @@ export interface Departure {
   participant_id: string;
 }
 
+/** The whiteboard for the pages of a document. */
+export interface DocumentDeck {
+  id: string;
+}
+
+/** Whether a document can be downloaded. */
+export type DocumentStatus = 'loading' | 'ready' | 'failed';
+
 export interface DownloadLink {
   expires_at: string;
   /** The download URL, which works without a token. */
@@ -602,6 +628,14 @@ export interface EmailContent {
 export type EmailStatus = 'waiting' | 'sent' | 'failed';
 
 export type EmailType = 'invitation' | 'account_invitation' | 'reminder' | 'change' | 'cancellation' | 'password_reset' | 'webhook';
+
+export interface Embedding {
+  origins: string[];
+}
+
+export interface EmbeddingCheck {
+  allowed: boolean;
+}
 
 export interface EnabledFeatures {
   audio: boolean;
@@ -1029,6 +1063,17 @@ export interface InviteeList {
   role: RoleName;
 }
 
+export interface JoinLink {
+  expires_at: string;
+  participant_id: string;
+  /** The secret of `url`. It works as a user token in this meeting. */
+  token: string;
+  /** The page to open or to embed. It signs in anyone who has it as this user. */
+  url: string;
+  /** The user's id in attendance, webhooks, exports and erasure. */
+  user_id: string;
+}
+
 export interface JoinRecordingNotice {
   /** The client must ask the participant for consent to be recorded. */
   consent_needed: boolean;
@@ -1068,6 +1113,15 @@ export interface LegalLink {
   url: string;
 }
 
+export interface LinkSession {
+  expires_at: string;
+  name: string;
+  participant_id: string;
+  return_url: string | null;
+  /** A user token for this meeting. */
+  token: string;
+}
+
 /** The user who continues. */
 export interface LinkedUser {
   user_id: string;
@@ -1075,12 +1129,17 @@ export interface LinkedUser {
 
 /** An API key in a list, with the names of the users that it refers to. */
 export interface ListedApiKey {
+  /** Present if the key can let an application's users in. */
+  application?: string;
   created_at: string;
   created_by: string | null;
   creator_name: string | null;
   expires_at: string | null;
   id: string;
+  lti?: LtiRegistration;
   name: string;
+  /** Present for the key of a learning platform. */
+  platform?: PlatformName;
   /** The user that the key acts as. */
   user_id: string;
   user_name: string | null;
@@ -1213,6 +1272,15 @@ export interface LiveStatisticsReport {
 /** A meeting setting that a policy can lock. */
 export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees';
 
+/** A platform that launches Plenary with LTI 1.3. */
+export interface LtiRegistration {
+  authorization_url: string;
+  client_id: string;
+  deployment_ids: string[];
+  issuer: string;
+  jwks_url: string;
+}
+
 export type MediaKind = 'audio' | 'video';
 
 /** The media that a participant is currently sending. */
@@ -1259,6 +1327,8 @@ export interface Meeting {
   is_deleted: boolean;
   /** Present, and `true`, for a visit to a personal room, which can't be reopened. */
   is_personal?: boolean;
+  /** The page of the call. Present in the response that creates the meeting. */
+  join_url?: string;
   locked: boolean;
   max_participants: number;
   meeting_description: string;
@@ -1375,6 +1445,8 @@ export interface MeetingDetails {
   is_deleted: boolean;
   /** Present, and `true`, for a visit to a personal room, which can't be reopened. */
   is_personal?: boolean;
+  /** The page of the call. Present in the response that creates the meeting. */
+  join_url?: string;
   live_stats: RatedMeetingActivity;
   locked: boolean;
   max_participants: number;
@@ -1622,6 +1694,8 @@ export interface OwnParticipant {
   id: string;
   /** The participant has a session, which a join would replace. */
   is_connected?: boolean;
+  /** The participant is connected, or has lost their connection a moment ago. */
+  is_in_call?: boolean;
   /** The participant may not rename themselves, so a join keeps `name`. */
   keeps_name?: boolean;
   /** The caller can also join with `second_device`. */
@@ -1805,6 +1879,30 @@ export interface PersonalRoom {
   meeting_id: string | null;
   /** The permanent link. */
   url: string;
+}
+
+/** A PDF from a learning platform. */
+export interface PlatformDocument {
+  /** The whiteboard for its pages, which may not exist yet. */
+  deck: string;
+  /** Why it has failed. */
+  error: string | null;
+  id: string;
+  name: string;
+  status: DocumentStatus;
+}
+
+/** The protocol of a learning platform. */
+export type PlatformName = 'bigbluebutton' | 'lti';
+
+/** What a learning platform has sent for a running meeting. The lists are empty except for hosts and co-hosts. */
+export interface PlatformRoom {
+  /** The documents that have not been turned into slides, beginning with the one to show. */
+  documents: PlatformDocument[];
+  /** The parameters that the platform has set and that are not in force. */
+  unsupported: string[];
+  /** Plain text. For hosts and co-hosts, it includes the platform's message to them. */
+  welcome: string | null;
 }
 
 /** The rules of a tenant. */

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{ApiKey, KeyId, Timestamp, UserId};
+use plenary_directory::model::{ApiKey, KeyId, Platform, Timestamp, UserId};
 use plenary_directory::state::{Command, Rejection, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 use uuid::Uuid;
 
+use super::application::{Application, PlatformName};
 use super::names::display_name;
 use super::people;
 use super::view::{ApiKeyView, CreatedApiKey};
@@ -29,6 +30,7 @@ pub(crate) struct NewKey {
     user: Option<UserId>,
     user_type: Option<String>,
     expires_at: Option<Timestamp>,
+    application: Option<Application>,
 }
 
 /// An API key in a list, with the names of the users that it refers to.
@@ -57,9 +59,27 @@ pub(crate) async fn create(
     Admin(user): Admin,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<CreatedApiKey>>, Problem> {
-    let NewKey { name, user: who, user_type, expires_at } = body.read(read_body)?;
+    let NewKey { name, user: mut who, user_type, expires_at, application } = body.read(read_body)?;
     let id = KeyId::from_uuid(Uuid::now_v7());
-    let (text, digest) = auth::mint_key(id).ok_or_else(Problem::internal)?;
+    let (mut text, digest) = auth::mint_key(id).ok_or_else(Problem::internal)?;
+    let mut platform = None;
+    if let Some(application) = application {
+        // Older nodes would let an issuer's tokens name the application and its users.
+        if app.directory().read_local().cluster_version() < 5 {
+            return Err(Rejection::NotSupportedYet.into());
+        }
+        application.check(&app, &user.tenant, user_type.as_deref()).await?;
+        who = Some(application.user);
+        // Nobody learns the bearer secret of a platform's key.
+        (platform, text) = match application.platform {
+            Some(PlatformName::BigBlueButton) => {
+                let secret = shared_secret()?;
+                (Some(app.signing_secrets.protect_platform(id, &secret)), secret)
+            }
+            Some(PlatformName::Lti) => (application.lti.map(Platform::Lti), String::new()),
+            None => (None, text),
+        };
+    }
     let who = who.map_or_else(|| id.to_string().parse(), Ok).map_err(|_| Problem::internal())?;
     let created_at = Timestamp::default();
     let key = ApiKey {
@@ -72,6 +92,7 @@ pub(crate) async fn create(
         created_at,
         expires_at,
         created_by: None,
+        platform,
     };
     people::remember_maker(&app, &user).await;
     let written = app.propose(user.audit_context(), None, Command::CreateKey(Arc::new(key.clone()))).await?;
@@ -89,6 +110,13 @@ pub(crate) async fn create(
         "Key created. Save it now: it can't be shown again"
     };
     Ok(Created(ApiResponse::new(written.revision, data).with_message(message)))
+}
+
+/// A secret for BigBlueButton's API. It is hexadecimal, so that no command line takes it for an option.
+fn shared_secret() -> Result<String, Problem> {
+    let mut bytes = [0; 32];
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Problem::internal())?;
+    Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 
 /// `GET`: lists the keys of the caller's tenant.
@@ -121,5 +149,6 @@ pub(crate) fn read_body(fields: &mut Fields<'_>) -> Option<NewKey> {
     let user = people::user_id(fields);
     let user_type = people::user_type(fields);
     let expires_at = fields.protective(Protective::EXPIRES_AT, Fields::time);
-    fields.require("name", name).map(|name| NewKey { name, user, user_type, expires_at })
+    let application = Application::read(fields, user.as_ref(), user_type.as_deref());
+    fields.require("name", name).map(|name| NewKey { name, user, user_type, expires_at, application })
 }

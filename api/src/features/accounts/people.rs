@@ -58,7 +58,7 @@ pub(crate) fn read_query(fields: &mut Fields<'_>) -> Option<(String, u64)> {
 
 fn check_may_search(app: &App, user: &User) -> Result<(), Problem> {
     let message = "guests can't search for users: sign in with an account";
-    if user.is_guest() {
+    if !user.is_member() {
         return Err(Problem::new(Code::AccessDenied, message));
     }
     Ok(check_right(app, user, Right::SearchUsers)?)
@@ -169,7 +169,7 @@ pub(crate) fn with_known_name(state: &State, user: User) -> User {
 
 /// Adds the user to the directory, so that others can find them. A failure does not affect the request.
 pub(crate) async fn remember(app: &App, user: &User) {
-    if user.is_guest() {
+    if !user.is_member() {
         return;
     }
     let state = app.directory().read_local();

@@ -3,11 +3,13 @@
 use std::time::Duration;
 
 use plenary_directory::model::{
-    Account, ApiKey, Invitation, InvitationId, KeyId, OwnPolicy, Person, TenantId, Timestamp, UserId,
+    Account, ApiKey, Invitation, InvitationId, KeyId, LtiRegistration, OwnPolicy, Person, Platform, TenantId,
+    Timestamp, UserId,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::application::PlatformName;
 /// An account on this cluster.
 #[derive(Debug, Serialize, JsonSchema)]
 #[schemars(rename = "Account")]
@@ -39,12 +41,23 @@ pub(crate) struct ApiKeyView {
     created_at: Timestamp,
     expires_at: Option<Timestamp>,
     created_by: Option<UserId>,
+    /// Present if the key can let an application's users in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application: Option<String>,
+    /// Present for the key of a learning platform.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    platform: Option<PlatformName>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lti: Option<LtiRegistration>,
 }
 
 impl ApiKeyView {
     pub(crate) fn new(key: &ApiKey) -> Self {
         let ApiKey { id, name, user, user_type, created_at, expires_at, created_by, .. } = key.clone();
-        Self { id, name, user_id: user, user_type, created_at, expires_at, created_by }
+        let (application, platform) =
+            (user.integration_name().map(str::to_owned), key.platform.as_ref().map(Into::into));
+        let lti = if let Some(Platform::Lti(registration)) = &key.platform { Some(registration.clone()) } else { None };
+        Self { id, name, user_id: user, user_type, created_at, expires_at, created_by, application, platform, lti }
     }
 }
 
@@ -52,7 +65,7 @@ impl ApiKeyView {
 pub(crate) struct CreatedApiKey {
     #[serde(flatten)]
     pub(crate) details: ApiKeyView,
-    /// The secret to send as a bearer token. It is shown only once.
+    /// The secret to send as a bearer token, or BigBlueButton's shared secret; empty for LTI. It is shown only once.
     pub(crate) key: String,
 }
 

@@ -79,7 +79,7 @@ async fn attendance(
     at: Option<Timestamp>,
 ) -> Result<(u64, AttendanceList), Problem> {
     let state = request.check_read(consistency, Action::ViewAnalytics).await?;
-    let (id, uses_directory) = (request.id, !request.user.is_guest());
+    let (id, uses_directory) = (request.id, request.user.is_member());
     let sees_addresses =
         state.meeting(id).is_some_and(|meeting| request.user.standing(&state, meeting).sees_addresses());
     let find = move || {

@@ -14,7 +14,7 @@ impl From<HandoverRejection> for Problem {
             HandoverRejection::SameUser => invalid("same_user", "`user_id` is the user in the path: choose another"),
             HandoverRejection::OwnedByApplication => Self::new(
                 Code::Conflict,
-                "the rooms of a LiveKit application can't be handed over: manage them with a LiveKit key",
+                "the rooms of an application can't be handed over: manage them with its API key or LiveKit key",
             ),
             HandoverRejection::Pending => Self::new(
                 Code::Conflict,

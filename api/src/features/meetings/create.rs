@@ -17,6 +17,7 @@ use crate::features::scheduling::co_hosts;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
+use crate::http::origin::Site;
 use crate::http::problem::Problem;
 use crate::http::response::{ApiResponse, Created};
 use crate::http::revision::write;
@@ -26,6 +27,7 @@ pub(crate) async fn create(
     app: App,
     Caller(user): Caller,
     address: ClientAddress,
+    site: Site,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<MeetingView>>, Problem> {
     let usual = app.directory().read_local().meeting_defaults(&user.tenant, &user.id);
@@ -54,7 +56,9 @@ pub(crate) async fn create(
     let revision = if named.is_empty() { written.revision } else { state.revision() };
     let meeting = state.listed_meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let message = format!("{kind} meeting created successfully");
-    Ok(Created(ApiResponse::new(revision, MeetingView::new(&meeting).with_code(&app.codes)).with_message(message)))
+    let mut view = MeetingView::new(&meeting).with_code(&app.codes);
+    view.join_url = Some(site.link(&app, &format!("/m/{id}")));
+    Ok(Created(ApiResponse::new(revision, view).with_message(message)))
 }
 
 fn new_meeting(
@@ -72,8 +76,9 @@ fn new_meeting(
         (None, None) => MeetingType::Instant,
     };
     let waiting_room = draft.waiting_room_enabled.unwrap_or(usual.waiting_room_enabled);
-    // By default, guests can join only if a password or a waiting room protects the meeting.
-    let has_access_control = password_hash.is_some() || waiting_room;
+    // By default, guests can join only if a password or a waiting room protects the meeting, and no application
+    // lets its own users in.
+    let has_access_control = (password_hash.is_some() || waiting_room) && user.id.integration_name().is_none();
     let e2ee = draft.e2ee.unwrap_or(false);
     // Defaults give way to encryption, which needs the whole roster and few people. A lock still rejects the meeting.
     let (usual_permissions, usual_limit) = if e2ee {

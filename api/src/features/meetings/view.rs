@@ -80,6 +80,9 @@ impl MeetingSummary {
 pub(crate) struct MeetingView {
     #[serde(flatten)]
     summary: MeetingSummary,
+    /// The page of the call. Present in the response that creates the meeting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) join_url: Option<String>,
     /// The tenant.
     campus_id: TenantId,
     creator_id: UserId,
@@ -123,6 +126,7 @@ impl MeetingView {
     pub(crate) fn new(meeting: &Meeting) -> Self {
         Self {
             summary: MeetingSummary::new(meeting),
+            join_url: None,
             campus_id: meeting.tenant.clone(),
             creator_id: meeting.creator.clone(),
             meeting_description: meeting.description.clone(),

@@ -92,8 +92,11 @@ fn name_of(user: &User) -> String {
 }
 
 /// The name under which a user must join, because the meeting does not let them choose one. Guests have no such name,
-/// and are marked instead.
+/// and are marked instead. An application always names its users.
 pub(super) fn account_name(state: &State, meeting: &Meeting, user: &User) -> Option<String> {
+    if user.id.integration_identity().is_some() {
+        return Some(name_of(user));
+    }
     if !meeting.denied.contains(&Permission::Rename) || state.cluster_version() < 5 || user.is_guest() {
         return None;
     }
@@ -323,7 +326,8 @@ impl JoinRequest {
             network: is_guest.then(|| app.pseudonyms.of_address_in(id, self.address)),
             has_guest_user: state.cluster_version() >= 4
                 && user.is_some_and(|user| {
-                    user.is_guest() && matches!(user.id.kind(), UserKind::Account | UserKind::External)
+                    user.is_guest()
+                        && matches!(user.id.kind(), UserKind::Account | UserKind::External | UserKind::IntegrationUser)
                 }),
             ..self.device.clone()
         }

@@ -97,6 +97,9 @@ pub(crate) struct OwnParticipant {
     /// The participant has a session, which a join would replace.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_connected: bool,
+    /// The participant is connected, or has lost their connection a moment ago.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_in_call: bool,
     /// The caller can also join with `second_device`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     may_add_device: bool,
@@ -144,6 +147,7 @@ pub(super) async fn read(
                 keeps_name: meeting.keeps_name_of(own),
                 was_removed: own.was_removed,
                 is_connected: own.session.is_some(),
+                is_in_call: own.session.is_some() || own.lost.is_some(),
                 may_add_device: own.session.is_some()
                     && own.user.is_some()
                     && check_second_device(&state, meeting, own).is_ok(),

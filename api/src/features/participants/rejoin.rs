@@ -8,6 +8,7 @@ use plenary_directory::model::{Meeting, Participant, Timestamp};
 use plenary_directory::state::{Place, Standing, State};
 
 use crate::app::App;
+use crate::auth::join_link::is_link_token;
 use crate::auth::{Rejoin, User, parse_key};
 use crate::http::caller::{MaybeCaller, bearer_token, count_request};
 use crate::http::problem::Problem;
@@ -30,8 +31,8 @@ pub(crate) enum Joiner {
     Guest,
     /// A user token.
     User(User),
-    /// An API key or a cookie. These callers get no rejoin token, because it would stay valid after the key is revoked
-    /// or the user signs out.
+    /// An API key, a join link or a cookie. These callers get no rejoin token, because it would stay valid after the
+    /// key is revoked or the user signs out.
     Revocable(User),
     /// A rejoin token, which has not yet passed [`rejoin_token::check`].
     Returning(Rejoin),
@@ -45,7 +46,8 @@ impl FromRequestParts<App> for Joiner {
             count_request(app, &format!("rejoin {}", rejoin.participant), parts)?;
             return Ok(Self::Returning(rejoin));
         }
-        let has_user_token = bearer_token(parts)?.is_some_and(|token| parse_key(token).is_none());
+        let has_user_token =
+            bearer_token(parts)?.is_some_and(|token| parse_key(token).is_none() && !is_link_token(token));
         let MaybeCaller(user) = MaybeCaller::from_request_parts(parts, app).await?;
         Ok(user.map_or(Self::Guest, if has_user_token { Self::User } else { Self::Revocable }))
     }
@@ -67,7 +69,7 @@ impl Joiner {
         }
     }
 
-    /// Whether the credentials are also valid outside this meeting.
+    /// Whether the credentials count as a user token.
     pub(crate) const fn is_signed_in(&self) -> bool {
         matches!(self, Self::User(_) | Self::Revocable(_))
     }

@@ -166,7 +166,7 @@ async fn add(
     body: JsonObject,
 ) -> Result<ApiResponse<ParticipantAddition>, Problem> {
     let NewParticipants { people, notify, message } = body.read(read_added)?;
-    if message.is_some() && user.is_guest() {
+    if message.is_some() && !user.is_member() {
         let message = "guests can't send email invitations: sign in with an account, or omit `send_invitation`";
         return Err(Problem::of_field(Code::AccessDenied, "send_invitation", "not_allowed", message));
     }

@@ -17,6 +17,10 @@ impl From<RecordingRejection> for Problem {
                 Code::RecordingDisabled,
                 "recording is off in this meeting: a host can set `recording_enabled` in its `features`",
             ),
+            RecordingRejection::ForbiddenByPlatform => Self::new(
+                Code::RecordingDisabled,
+                "the learning platform has created this meeting without recording: allow it there, and start a new meeting",
+            ),
             RecordingRejection::Ended => Self::new(
                 Code::RecordingEnded,
                 "this recording has ended: start another one with POST /api/meeting/:id/recordings/start",

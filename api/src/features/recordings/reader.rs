@@ -10,13 +10,14 @@ use plenary_directory::state::{RecordingRejection, State};
 
 use super::shares::{LINK_PREFIX, admits, link_token};
 use crate::app::App;
+use crate::auth::playback_link::PlaybackLink;
 use crate::auth::recordings::Watcher;
-use crate::auth::{Action, User};
+use crate::auth::{Action, TokenError, User};
 use crate::client_address::ClientAddress;
 use crate::http::access::find_state;
 use crate::http::caller::{MeetingPath, bearer_token, count_anonymous};
 use crate::http::participation::ParticipantRequest;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
 use crate::http::revision::Consistency;
 use crate::input;
 
@@ -36,8 +37,25 @@ enum Credential {
     Invitation(String),
     /// The token from the link of a share.
     Share(String),
+    /// The token from a learning platform's link.
+    Playback(PlaybackLink),
     /// The key of a link to one file.
     File(Watcher),
+}
+
+impl Credential {
+    /// `None` for a token that is not from a link.
+    fn from_link(app: &App, token: &str, meeting: MeetingId) -> Result<Option<Self>, Problem> {
+        match token.strip_prefix(LINK_PREFIX).map(|rest| app.tokens.verify_playback_link(rest)) {
+            None => Ok(app.tokens.verify_invited(token, meeting).map(Self::Invitation)),
+            Some(Ok(link)) => Ok(Some(Self::Playback(link))),
+            Some(Err(TokenError::Expired)) => Err(Problem::new(
+                Code::TokenExpired,
+                "this link has expired: open the recording again from your course",
+            )),
+            Some(Err(_)) => Ok(Some(Self::Share(token.to_owned()))),
+        }
+    }
 }
 
 impl FromRequestParts<App> for Reader {
@@ -45,10 +63,7 @@ impl FromRequestParts<App> for Reader {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let MeetingPath(meeting) = MeetingPath::from_request_parts(parts, app).await?;
-        let from_link = bearer_token(parts)?.and_then(|token| match token.starts_with(LINK_PREFIX) {
-            true => Some(Credential::Share(token.to_owned())),
-            false => app.tokens.verify_invited(token, meeting).map(Credential::Invitation),
-        });
+        let from_link = bearer_token(parts)?.map_or(Ok(None), |token| Credential::from_link(app, token, meeting))?;
         let credential = if let Some(credential) = from_link {
             let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
             count_anonymous(app, address)?;
@@ -73,7 +88,7 @@ impl Reader {
     pub(crate) fn request(&self) -> Option<&ParticipantRequest> {
         match &self.credential {
             Credential::Participant(request) => Some(request),
-            Credential::Invitation(_) | Credential::Share(_) | Credential::File(_) => None,
+            Credential::Invitation(_) | Credential::Share(_) | Credential::Playback(_) | Credential::File(_) => None,
         }
     }
 
@@ -115,7 +130,7 @@ impl Reader {
         match &self.credential {
             Credential::Participant(request) => request.watcher_in(state),
             Credential::File(watcher) if !watcher.is_by_share() => Ok(*watcher),
-            Credential::Invitation(_) | Credential::Share(_) | Credential::File(_) => {
+            Credential::Invitation(_) | Credential::Share(_) | Credential::Playback(_) | Credential::File(_) => {
                 Err(RecordingRejection::NotFound.into())
             }
         }
@@ -125,6 +140,12 @@ impl Reader {
     /// who can't download these anyway get a share that allows more.
     fn watcher_of(&self, state: &State, recording: &Recording, own: Option<Watcher>) -> Option<Watcher> {
         let by_share = || {
+            if let Credential::Playback(link) = self.credential {
+                return link.watcher(state, state.meeting(self.meeting)?, self.app.services.clock.now());
+            }
+            if let Credential::File(watcher @ Watcher::Platform { .. }) = self.credential {
+                return Some(watcher);
+            }
             let share = state.recording_share(self.meeting, recording.id)?;
             let is_admitted = share.is_open(self.app.services.clock.now()) && self.is_in_audience(state, share);
             is_admitted.then_some(Watcher::Shared(share.revision))
@@ -156,6 +177,7 @@ impl Reader {
             Credential::Share(token) => {
                 link_token(share).is_some_and(|own| verify_slices_are_equal(own.as_bytes(), token.as_bytes()).is_ok())
             }
+            Credential::Playback(_) => false,
             Credential::File(watcher) => *watcher == Watcher::Shared(share.revision),
         }
     }

@@ -24,7 +24,7 @@ use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, MessageResponse};
 
 /// The start of the token in a share's link, which distinguishes it from other bearer tokens.
-pub(super) const LINK_PREFIX: &str = "share_";
+pub(crate) const LINK_PREFIX: &str = "share_";
 
 const AUDIENCES: [(&str, ShareAudience); 4] = [
     ("invitees", ShareAudience::Invitees),
@@ -109,7 +109,7 @@ pub(super) fn link_token(share: &RecordingShare) -> Option<String> {
 /// Whether a user is in the audience of a share without knowing its link. This also works while the meeting is archived.
 pub(crate) fn admits(state: &State, meeting: &Meeting, share: &RecordingShare, user: &User) -> bool {
     match share.audience {
-        ShareAudience::Organisation => user.tenant == share.tenant && !user.is_guest(),
+        ShareAudience::Organisation => user.tenant == share.tenant && user.is_member(),
         ShareAudience::Invitees | ShareAudience::Anyone => {
             let standing = user.standing(state, meeting);
             standing.is_invited() && standing.belongs()

@@ -56,12 +56,12 @@ pub(super) fn list(state: &State, meeting: &Meeting, reader: &User) -> Vec<Invit
 pub(super) fn view(state: &State, meeting: &Meeting, id: &str, reader: &User) -> InviteeView {
     let (person, record) = (person_named(state, &meeting.tenant, id), record_named(state, meeting, id));
     // Guests can't search the user directory, so they learn only the names of the organizer and of those who came.
-    let person = person.filter(|person| !reader.is_guest() || person.id == meeting.creator);
-    let seen = record.filter(|record| !reader.is_guest() || record.joined_at.is_some());
-    let imported = state.invited_name(&meeting.tenant, id).filter(|_| !reader.is_guest());
+    let person = person.filter(|person| reader.is_member() || person.id == meeting.creator);
+    let seen = record.filter(|record| reader.is_member() || record.joined_at.is_some());
+    let imported = state.invited_name(&meeting.tenant, id).filter(|_| reader.is_member());
     let names = [person.map(|person| &person.name), seen.map(|record| &record.name), imported];
     let name = names.into_iter().flatten().find(|name| !name.is_empty()).cloned().unwrap_or_default();
-    let known = person.filter(|_| !reader.is_guest()).and_then(|person| person.email.clone());
+    let known = person.filter(|_| reader.is_member()).and_then(|person| person.email.clone());
     let email = known.or_else(|| id.contains('@').then(|| id.to_owned()));
     let default_role = if id == meeting.creator.as_str() { Role::Host } else { Role::Attendee };
     let role = record.map_or(default_role, Participant::assigned_role);

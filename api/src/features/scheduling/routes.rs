@@ -48,7 +48,7 @@ async fn read_addresses(app: App, Caller(user): Caller, body: JsonObject) -> Res
         let named = |Mailbox { name, address }: Mailbox| {
             let known = invitees::person_named(&state, &user.tenant, &address).map(|person| &person.name);
             let known = known.or_else(|| state.invited_name(&user.tenant, &address));
-            let name = known.filter(|known| !user.is_guest() && !known.is_empty()).unwrap_or(&name);
+            let name = known.filter(|known| user.is_member() && !known.is_empty()).unwrap_or(&name);
             NamedAddress { name: name.chars().take(MAX_NAME_LENGTH).collect(), email: address }
         };
         let people = found.into_iter().filter(|one| seen.insert(one.address.to_lowercase())).map(named).collect();

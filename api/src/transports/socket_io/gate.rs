@@ -9,6 +9,7 @@ use super::engine::Transport;
 use super::events::{acknowledgement_of, refusal};
 use crate::app::App;
 use crate::auth::TokenError;
+use crate::auth::join_link::is_link_token;
 use crate::client_address::ClientAddress;
 use crate::http::in_process::{Answer, Call, InProcess};
 use crate::http::problem::Problem;
@@ -97,6 +98,9 @@ impl Gate {
                     "TOKEN_EXPIRED: the room token has expired: get a new one with POST /api/meeting/:id/join".into()
                 );
             }
+            // It works only in its meeting, so the join checks the rest.
+            Err(_) if self.app.tokens.verify_join_link(&token).is_ok() => true,
+            Err(_) if is_link_token(&token) && auth.ticket.is_some() => false,
             Err(_) => {
                 let (method, path) = ("GET".to_owned(), "/api/me".to_owned());
                 let call = Call { method, path, token: Some(token), address: transport.address, ..Call::default() };

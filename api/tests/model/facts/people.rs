@@ -25,12 +25,16 @@ pub(crate) enum Person {
     Passerby,
     /// Comes through a LiveKit application.
     AppUser,
+    /// This host and the next two attendees come with the join links of an application.
+    Teacher,
+    Learner,
+    OtherLearner,
     /// Knows the id of every meeting, and never attends.
     Stranger,
 }
 
 impl Person {
-    pub(crate) const ALL: [Self; 15] = [
+    pub(crate) const ALL: [Self; 18] = [
         Self::Host,
         Self::Admin,
         Self::Member,
@@ -45,6 +49,9 @@ impl Person {
         Self::OtherGuest,
         Self::Passerby,
         Self::AppUser,
+        Self::Teacher,
+        Self::Learner,
+        Self::OtherLearner,
         Self::Stranger,
     ];
 
@@ -68,12 +75,16 @@ impl Person {
         self.has_token() && self != Self::Parent
     }
 
+    pub(crate) const fn is_linked(self) -> bool {
+        matches!(self, Self::Teacher | Self::Learner | Self::OtherLearner)
+    }
+
     pub(crate) const fn is_anonymous(self) -> bool {
         matches!(self, Self::Guest | Self::OtherGuest | Self::Passerby | Self::Stranger)
     }
 
     pub(crate) const fn knows_password(self) -> bool {
-        !matches!(self, Self::Impostor | Self::Stranger)
+        !matches!(self, Self::Impostor | Self::Stranger) && !self.is_linked()
     }
 
     pub(crate) fn name(self) -> String {
@@ -100,6 +111,7 @@ pub(crate) enum Secret {
     ViewerToken(usize),
     RejoinToken(usize),
     MailLink(usize),
+    JoinLink(usize),
     ShareLink(usize, usize),
     WatchLink(usize),
     CalendarFeed,

@@ -14,8 +14,8 @@ impl School {
     pub(super) async fn search_routes(&self, who: Person) -> Outcome {
         let (current, meeting) = (self.facts.current(), self.facts.meeting());
         let for_signalling = [Secret::RoomToken(current), Secret::ViewerToken(current)];
-        for secret in [Secret::None, Secret::UserToken, Secret::RejoinToken(current)].into_iter().chain(for_signalling)
-        {
+        let for_joining = [Secret::None, Secret::UserToken, Secret::RejoinToken(current), Secret::JoinLink(current)];
+        for secret in for_joining.into_iter().chain(for_signalling) {
             let Some(credential) = self.facts.credentials.iter().rfind(|one| one.owner == who && one.secret == secret)
             else {
                 continue;
@@ -159,6 +159,8 @@ impl School {
             "participant_id": Vec::from_iter(meeting.participant_ids.get(&host)),
             "message_id": ids(Content::Message),
             "file_id": ids(Content::File),
+            // No route for a platform's documents may serve a file of the chat.
+            "document_id": ids(Content::File),
             "poll_id": ids(Content::Poll),
             "question_id": ids(Content::Question),
             "whiteboard_id": ids(Content::Whiteboard).into_iter().chain(deck).collect::<Vec<_>>(),

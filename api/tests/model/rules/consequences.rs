@@ -58,9 +58,9 @@ impl Facts {
         if meeting.status != Status::Live || !meeting.call.is_empty() {
             return;
         }
-        if kind == Kind::PersonalRoom {
+        if kind == Kind::PersonalRoom || kind.is_platform() && minutes >= 5 {
             meeting.end(Status::Ended);
-        } else if meeting.call.is_rehearsal || kind == Kind::Series && minutes >= 48 * 60 {
+        } else if meeting.call.is_rehearsal || kind.is_series() && minutes >= 48 * 60 {
             meeting.end(Status::Scheduled);
         } else if minutes >= 15 {
             meeting.lapsed_at.extend(std::mem::take(&mut meeting.call.admitted).into_iter().map(|who| (who, now)));

@@ -49,7 +49,9 @@ impl Facts {
         let last_seen = meeting.last_seen.get(&(who, item.occurrence));
         let has_attended = match self.kind {
             Kind::PersonalRoom => item.witnesses.contains(&who),
-            Kind::Single | Kind::Series => last_seen.is_some_and(|at| who.is_user() || item.at <= *at),
+            Kind::Single | Kind::Series | Kind::JoinLinks | Kind::BigBlueButton | Kind::Lti => {
+                last_seen.is_some_and(|at| who.is_user() || who.is_linked() || item.at <= *at)
+            }
         };
         let end = meeting.moved_at.get(&who).or_else(|| meeting.lapsed_at.get(&who).filter(|_| !is_invited));
         (is_invited || has_attended) && end.is_none_or(|end| item.at < *end) && !meeting.shuts_out(who)
@@ -69,6 +71,10 @@ impl Facts {
         let belongs = open.any(|one| self.is_expected(who, one) || one.has_seen(who));
         let is_signed_in = secret == Secret::UserToken
             || matches!(secret, Secret::RoomToken(meeting) if self.may_moderate(who, &self.meetings[meeting]));
+        // An application's hosts see who is in their meeting, but can't look anyone up.
+        if who.is_linked() {
+            return self.meetings.iter().any(|one| self.is_host(who, one) && one.invited.contains(&of));
+        }
         let is_own_id = (who, of) == (Person::Namesake, Person::Host);
         who == of || is_own_id || is_signed_in && who.is_user() && (of.is_user() || belongs || self.is_admin(who))
     }

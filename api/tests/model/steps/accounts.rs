@@ -58,7 +58,7 @@ impl School {
     pub(super) async fn enable(&mut self, who: Person) -> Outcome {
         self.facts.disabled.remove(&who);
         self.by_operator("POST", &format!("{}/enable", self.user_path("users", who)), Value::Null).await?;
-        self.sign_in(who).await
+        if who.is_linked() { Ok(()) } else { self.sign_in(who).await }
     }
 
     /// In a cluster, the leader's review of an LDAP directory proposes this command and the next.

@@ -54,20 +54,26 @@ impl School {
 
     fn credential_for_join(&self, who: Person) -> &Credential {
         let (facts, current) = (&self.facts, self.facts.current());
-        let own = facts.newest(who, Secret::UserToken).or_else(|| facts.newest(who, Secret::MailLink(current)));
+        let own = [Secret::UserToken, Secret::MailLink(current), Secret::JoinLink(current)];
+        let own = own.into_iter().find_map(|secret| facts.newest(who, secret));
         let rejoin = facts.newest(who, Secret::RejoinToken(current)).filter(|_| facts.meeting().has_seen(who));
         own.or(rejoin).or_else(|| facts.newest(Person::Stranger, Secret::None)).unwrap()
     }
 
     /// Joins over REST, and returns the room token.
     async fn join(&mut self, who: Person, via: Via) -> Outcome<String> {
+        if who.is_linked() {
+            self.follow_link(who).await?;
+        }
         let joined = self.node.join(who, self.facts.meeting(), self.credential_for_join(who), via).await?;
         let (current, token) = (self.facts.current(), text(&joined["access_token"]));
         if via == Via::Viewer {
             self.facts.issue(who, Secret::ViewerToken(current), token);
         } else {
             self.facts.issue(who, Secret::RoomToken(current), token);
-            self.facts.issue(who, Secret::RejoinToken(current), text(&joined["rejoin_token"]));
+            if !who.is_linked() {
+                self.facts.issue(who, Secret::RejoinToken(current), text(&joined["rejoin_token"]));
+            }
             self.facts.meeting_mut().participant_ids.insert(who, text(&joined["participant_id"]).to_owned());
         }
         Ok(token.to_owned())

@@ -15,6 +15,9 @@ use crate::support::campus::livekit_token;
 
 impl School {
     pub(crate) async fn create_meeting(&mut self) -> Outcome {
+        if self.facts.kind.is_application() {
+            return self.create_application_meeting().await;
+        }
         let (host, mut meeting) = (self.token(self.facts.creator()).to_owned(), Meeting::default());
         let id = if self.facts.kind == Kind::PersonalRoom {
             let room = self.node.post("me/room", &host, json!({})).await?;
@@ -22,18 +25,21 @@ impl School {
             meeting.limits.insert(Limit::WaitingRoom);
             self.node.post("me/room/open", &host, json!({})).await?["meeting_id"].take()
         } else {
-            let recurrence = json!({"rrule": "FREQ=DAILY", "timezone": "UTC"});
-            let plan = json!({
-                "meeting_name": "Class",
-                "meeting_start_time": Timestamp::from_millis(self.node.world().services.clock.now().millis() + 86_400_000),
-                "recurrence": (self.facts.kind == Kind::Series).then_some(recurrence),
-                "guests_allowed": true,
-                "features": {"breakout_rooms_enabled": true, "whiteboard_enabled": true},
-            });
-            self.node.post("meeting", &host, plan).await?["id"].take()
+            self.node.post("meeting", &host, self.plan()).await?["id"].take()
         };
         self.facts.meetings.push(Meeting { id: text(&id).to_owned(), ..meeting });
         Ok(())
+    }
+
+    pub(super) fn plan(&self) -> Value {
+        let recurrence = json!({"rrule": "FREQ=DAILY", "timezone": "UTC"});
+        json!({
+            "meeting_name": "Class",
+            "meeting_start_time": Timestamp::from_millis(self.node.world().services.clock.now().millis() + 86_400_000),
+            "recurrence": self.facts.kind.is_series().then_some(recurrence),
+            "guests_allowed": true,
+            "features": {"breakout_rooms_enabled": true, "whiteboard_enabled": true},
+        })
     }
 
     pub(super) async fn invite(&mut self, who: Person, role: &str, sends_mail: bool) -> Outcome {

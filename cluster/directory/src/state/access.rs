@@ -205,6 +205,7 @@ impl<'s> Standing<'s> {
         }
         let as_invitee = || self.is_invited().then_some(Role::Attendee);
         match self.place {
+            Place::Outside if self.has_link_to_waiting_room() => as_invitee(),
             Place::Inside | Place::Away | Place::Outside => self.record.map(|one| one.role).or_else(as_invitee),
             Place::Waiting | Place::Held | Place::Dismissed => as_invitee(),
             Place::Blocked => None,

@@ -9,7 +9,9 @@ mod tests;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::{Applied, ClientChange, Command, LiveKitCommand, PollCommand, Proposal, QuestionCommand, State};
+use super::{
+    Applied, ClientChange, Command, IntegrationCommand, LiveKitCommand, PollCommand, Proposal, QuestionCommand, State,
+};
 use crate::format::examples::Examples;
 use crate::format::{Decoder, Encoder, FormatError, Layout};
 use crate::model::Author;
@@ -74,7 +76,12 @@ impl Command {
     pub const fn batchable_since(&self) -> Option<u8> {
         if self.changes_presence() {
             Some(4)
-        } else if matches!(self, Self::Poll(PollCommand::Vote { .. }) | Self::Question(QuestionCommand::Vote { .. })) {
+        } else if matches!(
+            self,
+            Self::Poll(PollCommand::Vote { .. })
+                | Self::Question(QuestionCommand::Vote { .. })
+                | Self::Integration(IntegrationCommand::Link { .. })
+        ) {
             Some(5)
         } else {
             None

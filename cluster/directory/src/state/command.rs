@@ -498,6 +498,8 @@ pub enum Command {
         from: NodeId,
     },
     Handover(super::HandoverCommand),
+    Platform(super::PlatformCommand),
+    Integration(super::IntegrationCommand),
     Policy(super::PolicyCommand),
     Poll(PollCommand),
     Certificate(super::CertificateCommand),
@@ -547,8 +549,9 @@ macro_rules! feature_commands {
 }
 
 feature_commands! {
-    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover, LiveKit, Object,
-    PersonalRoom, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share, Stream, Webhook, Whiteboard,
+    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover, Integration,
+    LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share,
+    Stream, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -640,5 +643,7 @@ enum_layout!(Command {
     300 since 4: Policy(command),
     360 since 4: Stream(command),
     420 since 5: Handover(command),
+    461 since 5: Integration(command),
+    520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

@@ -26,13 +26,15 @@ pub enum Topic {
     Streams,
     Mail,
     Webhooks,
+    /// The pending callbacks to platforms.
+    Callbacks,
     Whiteboards,
     /// See [`State::forgot_at`].
     Erasures,
 }
 
 impl Topic {
-    pub(crate) const ALL: [Self; 10] = [
+    pub(crate) const ALL: [Self; 11] = [
         Self::Nodes,
         Self::Settings,
         Self::Certificates,
@@ -41,6 +43,7 @@ impl Topic {
         Self::Streams,
         Self::Mail,
         Self::Webhooks,
+        Self::Callbacks,
         Self::Whiteboards,
         Self::Erasures,
     ];
@@ -61,6 +64,7 @@ impl Topic {
             Self::Streams => same_nodes() && same!(streams),
             Self::Mail => same!(mails) && new.mail_pause == old.mail_pause,
             Self::Webhooks => same!(webhooks, deliveries),
+            Self::Callbacks => same!(callbacks),
             Self::Whiteboards => same!(whiteboards, whiteboard_elements),
             Self::Erasures => new.forgot_at == old.forgot_at,
         }

@@ -16,6 +16,7 @@ pub(crate) mod codes;
 pub(crate) mod encryption;
 pub(crate) mod files;
 pub(crate) mod handover;
+pub(crate) mod integrations;
 pub(crate) mod livekit;
 pub(crate) mod mail;
 pub(crate) mod meetings;
@@ -23,6 +24,7 @@ pub(crate) mod moderation;
 pub(crate) mod nodes;
 pub(crate) mod participants;
 pub(crate) mod placement;
+pub(crate) mod platforms;
 pub(crate) mod policies;
 pub(crate) mod polls;
 pub(crate) mod privacy;
@@ -62,6 +64,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     livekit::HOOKS,
     streams::consents::HOOKS,
     handover::HOOKS,
+    platforms::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].

@@ -349,7 +349,7 @@ impl State {
         }
         for ((meeting, file), object) in self.objects.iter().filter(|((_, file), _)| !is_archive_file(*file)) {
             if let Some(record) = self.meetings.get(meeting) {
-                let is_file = self.files.contains_key(&(*meeting, *file));
+                let is_file = self.file(*meeting, *file).is_some() || self.document(*meeting, *file).is_some();
                 let of = if is_file { ContentOf::File } else { ContentOf::Recording };
                 index.count_object(*meeting, &record.tenant, object, of, true);
             } else if let Some(archive) = self.archive(*meeting) {

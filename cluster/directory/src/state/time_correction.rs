@@ -22,6 +22,7 @@ impl State {
         self.correct_policies(to);
         self.correct_streams(to);
         self.correct_vacancies(to);
+        self.correct_callbacks(to);
         Applied::Done
     }
 

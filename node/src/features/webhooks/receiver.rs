@@ -90,14 +90,14 @@ pub(super) enum Outcome {
 }
 
 /// Sends requests to receivers.
-pub(super) struct Receivers {
+pub(crate) struct Receivers {
     rules: ReceiverRules,
     /// Created on first use: most clusters send no events, and creation fails on a machine without root certificates.
     client: OnceLock<Client>,
 }
 
 impl Receivers {
-    pub(super) const fn new(rules: ReceiverRules) -> Self {
+    pub(crate) const fn new(rules: ReceiverRules) -> Self {
         Self { rules, client: OnceLock::new() }
     }
 
@@ -107,9 +107,7 @@ impl Receivers {
 
     async fn try_send(&self, request: Request) -> anyhow::Result<Outcome> {
         let url: Url = request.url.parse()?;
-        // An IP address in the URL bypasses the resolver, so check it here.
-        self.rules.check(&url).map_err(|problem| anyhow::anyhow!("the URL {problem}"))?;
-        let sent = self.client()?.post(url).header(ID, request.id.to_string());
+        let sent = self.client_for(&url)?.post(url).header(ID, request.id.to_string());
         let sent = match request.authorization {
             Some(token) => sent.header(CONTENT_TYPE, LiveKitEvent::CONTENT_TYPE).header(AUTHORIZATION, token),
             None => sent.header(CONTENT_TYPE, "application/json"),
@@ -122,7 +120,9 @@ impl Receivers {
         Ok(Outcome::Response { status, retry_after, text: beginning(response).await })
     }
 
-    fn client(&self) -> anyhow::Result<&Client> {
+    pub(crate) fn client_for(&self, url: &Url) -> anyhow::Result<&Client> {
+        // An IP address in the URL bypasses the resolver, so check it here.
+        self.rules.check(url).map_err(|problem| anyhow::anyhow!("the URL {problem}"))?;
         if let Some(client) = self.client.get() {
             return Ok(client);
         }

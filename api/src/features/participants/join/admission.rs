@@ -101,7 +101,7 @@ fn check_credentials(standing: &Standing<'_>, user: Option<&User>) -> Result<(),
     }
     // Administrators could create a key anyway.
     if standing.needs_application_token() && !user.is_some_and(User::is_admin) {
-        let message = "this room belongs to a LiveKit application: join it through that application";
+        let message = "this room belongs to an application: join it through that application";
         return Err(Problem::new(Code::AccessDenied, message));
     }
     Ok(())

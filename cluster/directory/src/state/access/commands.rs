@@ -6,9 +6,10 @@ use crate::format::examples::of_each_variant;
 use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
-    CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, LiveKitCommand,
-    ObjectCommand, PersonalRoomCommand, PolicyCommand, PollCommand, ProfileCommand, QuestionCommand, QuotaCommand,
-    RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand, WebhookCommand, WhiteboardCommand,
+    CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
+    LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand, ProfileCommand,
+    QuestionCommand, QuotaCommand, RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand, WebhookCommand,
+    WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -172,6 +173,8 @@ impl Command {
             Self::Handover(
                 HandoverCommand::Transfer { .. } | HandoverCommand::TransferAll { .. } | HandoverCommand::Link { .. },
             ) => changes_access(NONE),
+            Self::Integration(IntegrationCommand::Link { .. }) => changes_access(&[Right::Host, Right::AdmitGuests]),
+            Self::Integration(IntegrationCommand::SetOrigins { .. }) => keeps_access(NONE),
             Self::LiveKit(command) => match command {
                 LiveKitCommand::ChangeClient { change: ClientChange::Update { permissions: Some(_), .. }, .. } => {
                     keeps_access(HOST)
@@ -198,6 +201,15 @@ impl Command {
                     changes_access(&[Right::PersonalRoom])
                 }
                 PersonalRoomCommand::Delete { .. } | PersonalRoomCommand::EndVisit { .. } => changes_access(NONE),
+            },
+            Self::Platform(command) => match command {
+                PlatformCommand::Open { .. } => changes_access(&[Right::CreateMeetings]),
+                PlatformCommand::EndDue { .. } => changes_access(NONE),
+                PlatformCommand::UpdateRecording { .. } | PlatformCommand::AddDocuments { .. } => keeps_access(HOST),
+                PlatformCommand::StoreDocument { .. }
+                | PlatformCommand::FailDocument { .. }
+                | PlatformCommand::DeleteDocument { .. }
+                | PlatformCommand::RecordCallback { .. } => keeps_access(NONE),
             },
             Self::Policy(PolicyCommand::Set { .. }) => changes_access(NONE),
             Self::Poll(

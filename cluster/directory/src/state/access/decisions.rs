@@ -97,10 +97,11 @@ impl Standing<'_> {
     }
 
     /// Whether they may see other people's user ids and email addresses. A guest sees only those that they have entered,
-    /// and a webinar's attendees see none.
+    /// and the attendees of a webinar or of an application see none.
     #[must_use]
     pub fn sees_addresses(&self) -> bool {
-        let is_kept_apart = self.meeting.is_webinar() && self.role().is_none_or(|role| role == Role::Attendee);
+        let is_kept_apart = (self.meeting.is_webinar() || self.link().is_some())
+            && self.role().is_none_or(|role| role == Role::Attendee);
         !self.who.is_guest && !is_kept_apart || self.is_creator()
     }
 

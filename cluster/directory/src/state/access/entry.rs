@@ -1,7 +1,7 @@
 //! What a person needs in order to enter a meeting.
 
 use super::{Place, Standing, is_sent_to_wait};
-use crate::model::{Departure, Participant, ParticipantStatus, UserKind};
+use crate::model::{Departure, LinkGrant, Participant, ParticipantStatus, UserKind};
 use crate::state::Rejection;
 
 impl Place {
@@ -45,15 +45,16 @@ impl Standing<'_> {
 
     #[must_use]
     pub fn needs_password(&self) -> bool {
-        self.meeting.password_hash.is_some() && !self.is_expected_user()
+        self.meeting.password_hash.is_some() && !self.is_expected_user() && self.link().is_none()
     }
 
-    /// Whether this is an application's room, which they can enter only with its token. Every client learns the id of
+    /// Whether this is an application's room, which they can enter only with its token or join link. Every client learns the id of
     /// such a room, so the id admits nobody.
     #[must_use]
     pub fn needs_application_token(&self) -> bool {
-        let is_closed = !self.meeting.guests_allowed && self.meeting.creator.kind() == UserKind::Application;
-        is_closed && !self.is_invited()
+        let is_closed = !self.meeting.guests_allowed
+            && matches!(self.meeting.creator.kind(), UserKind::Application | UserKind::Integration);
+        is_closed && !self.is_invited() && !self.is_creator() && self.link().is_none()
     }
 
     /// Whether a new client of theirs has to wait for a host, unless it continues an [admission](Self::was_admitted).
@@ -131,7 +132,18 @@ impl Standing<'_> {
     fn is_stopped_by_waiting_room(&self) -> bool {
         let has_used_invitation =
             || self.record.is_some_and(|one| one.was_removed || self.state.has_left_visit(self.meeting, one));
-        self.meeting.waiting_room_enabled && (has_used_invitation() || !self.is_invited())
+        let is_expected = || self.is_invited() || self.link().is_some_and(|link| link.skips_waiting_room);
+        self.meeting.waiting_room_enabled && (has_used_invitation() || !is_expected())
+    }
+
+    /// A join link opens the way in as an invitation does, but gives nothing of the occurrences that its user missed.
+    pub(super) fn link(&self) -> Option<LinkGrant> {
+        self.record?.link
+    }
+
+    /// Whether their record exists only because of a join link, with which they would have to wait.
+    pub(super) fn has_link_to_waiting_room(&self) -> bool {
+        self.record.is_some_and(|one| one.link.is_some() && one.joined_at.is_none()) && self.needs_admission()
     }
 
     fn is_held_back(&self) -> bool {

@@ -133,7 +133,8 @@ pub struct NewAccount {
 }
 
 struct_layout!(Person { tenant, id, name, email, user_type, image, seen_at } since 5 { other_emails });
-struct_layout!(ApiKey { id, tenant, name, user, user_type, digest, created_at, expires_at } since 2 { created_by });
+struct_layout!(ApiKey { id, tenant, name, user, user_type, digest, created_at, expires_at } since 2 { created_by }
+    since 5 { platform });
 struct_layout!(Account { tenant, id, email, name, user_type, password_hash, password_revision, created_at });
 struct_layout!(Invitation { id, tenant, email, user_type, digest, created_at, expires_at } since 2 { created_by } since 3 {
     name,

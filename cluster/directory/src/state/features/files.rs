@@ -355,6 +355,7 @@ impl State {
         let is_used = |file: &(MeetingId, FileId)| {
             self.files.contains_key(file)
                 || recorded.contains(file)
+                || self.documents.contains_key(file)
                 || self.archive(file.0).is_some()
                 || is_archive_file(file.1)
         };

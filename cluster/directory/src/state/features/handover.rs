@@ -105,11 +105,13 @@ impl State {
     }
 
     fn check_handover(&self, tenant: &TenantId, from: &UserId, to: &UserId) -> Result<(), HandoverRejection> {
-        if from.kind() == UserKind::Application {
+        if matches!(from.kind(), UserKind::Application | UserKind::Integration) {
             return Err(HandoverRejection::OwnedByApplication);
         }
         // Unknown users count as guests.
-        let is_user = to.kind() != UserKind::Application && self.role_of(tenant, Some(to)) != Some(GUEST_ROLE);
+        let is_user = to.kind() != UserKind::Application
+            && to.integration_name().is_none()
+            && self.role_of(tenant, Some(to)) != Some(GUEST_ROLE);
         if is_user && !self.has_lost_access(tenant, to) { Ok(()) } else { Err(HandoverRejection::UnfitRecipient) }
     }
 

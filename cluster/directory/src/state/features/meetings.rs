@@ -133,6 +133,9 @@ impl State {
         if meeting == **old {
             return Ok(Applied::Done);
         }
+        if meeting.features.recording_enabled && self.room_settings(id).is_some_and(|room| room.forbids_recording) {
+            return Err(RecordingRejection::ForbiddenByPlatform.into());
+        }
         // Connected clients can't switch between clear and encrypted media.
         if meeting.e2ee != old.e2ee && is_live(old) {
             return Err(Rejection::MeetingLive);
@@ -217,7 +220,9 @@ impl State {
         let home = self.home_for(room);
         self.put_room(Room { id: room, meeting: id, home, home_epoch: self.revision }, true);
         self.conform_meeting(id);
-        self.start_automatic_recording(id);
+        if !self.is_unused_room(id) {
+            self.start_automatic_recording(id);
+        }
         self.note_if_empty(id);
         Ok(Applied::Done)
     }
@@ -252,6 +257,7 @@ impl State {
         self.end_whiteboards(id);
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
+        self.close_platform_room(id);
         self.rehearsals.remove(&id);
         self.vacancies.remove(&id);
         self.delete_node_choices(id);

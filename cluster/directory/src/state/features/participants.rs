@@ -189,7 +189,8 @@ impl State {
         if reason.is_none() && participant.joined_at.is_none() {
             // No one has seen a participant who never connected, so undo the join. To come back, they must join again.
             let names = (participant.user.as_ref(), participant.email.as_deref());
-            if self.meeting(meeting).is_some_and(|record| record.invites(names.0, names.1)) {
+            let is_invited = self.meeting(meeting).is_some_and(|record| record.invites(names.0, names.1));
+            if is_invited || participant.link.is_some() {
                 self.put_participant(Participant { status: ParticipantStatus::Invited, ..participant });
                 if self.cluster_version() >= 3 {
                     self.delete_unsent_files_of(meeting, id);
@@ -397,6 +398,7 @@ pub(crate) fn new_participant(
         reverts_to: None,
         may_unmute: false,
         may_use_camera: false,
+        link: None,
         stage: None,
         may_caption: false,
         muted: BTreeSet::new(),

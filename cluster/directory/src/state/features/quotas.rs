@@ -156,7 +156,7 @@ impl State {
     }
 
     fn check_new_meeting(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
-        self.check_quota(Quota::UserMeetings, self.user_usage(tenant, user))?;
+        self.check_user_quota(Quota::UserMeetings, user, self.user_usage(tenant, user))?;
         self.check_quota(Quota::TenantMeetings, self.tenant_usage(tenant))?;
         self.check_quota(Quota::ClusterMeetings, self.total_usage())?;
         self.check_new_bytes(tenant, user)
@@ -164,10 +164,16 @@ impl State {
 
     fn check_new_bytes(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
         let of_user = self.user_usage(tenant, user);
-        self.check_quota(Quota::UserBytes, of_user)?;
+        self.check_user_quota(Quota::UserBytes, user, of_user)?;
         self.check_quota(Quota::TenantBytes, self.tenant_usage(tenant))?;
         self.check_quota(Quota::ClusterBytes, self.total_usage())?;
         self.check_memory(of_user)
+    }
+
+    /// An application creates the meetings of a whole campus, so only its tenant's quotas limit it.
+    fn check_user_quota(&self, quota: Quota, user: &UserId, usage: Usage) -> Result<(), Rejection> {
+        let is_exempt = user.integration_name().is_some() && self.cluster_version() >= 5;
+        if is_exempt { Ok(()) } else { self.check_quota(quota, usage) }
     }
 
     /// Checks that a quota is not used up. The command that crosses a byte limit is still accepted.

@@ -131,7 +131,12 @@ impl State {
             }
             RecordingCommand::Stop { meeting, recording } => {
                 let recording = self.existing_recording(*meeting, *recording)?;
-                self.stop_recording(recording);
+                // A platform expects one recording for each meeting, so the next start has to continue this one.
+                if recording.status.is_running() && recording.room.is_none() && self.room_settings(*meeting).is_some() {
+                    self.pause_recording(recording, false);
+                } else {
+                    self.stop_recording(recording);
+                }
                 Ok(Applied::Done)
             }
             RecordingCommand::Assign { meeting, recording, expected, node } => {
@@ -457,6 +462,9 @@ impl State {
         let old = self.recordings.insert((recording.meeting, recording.id), Arc::clone(&recording));
         self.index.change_recording(old.as_deref(), Some(&recording));
         self.notify_of_recording(old.as_deref(), Some(&recording));
+        if old.as_ref().is_none_or(|old| old.status != recording.status) {
+            self.review_platform_recording(recording.meeting);
+        }
         if old.as_deref().and_then(Coverage::of_hold) != Coverage::of_hold(&recording) {
             self.index_holds(recording.meeting);
         }
@@ -474,6 +482,7 @@ impl State {
         let old = self.recordings.remove(&(meeting, id));
         self.index.change_recording(old.as_deref(), None);
         self.notify_of_recording(old.as_deref(), None);
+        self.review_platform_recording(meeting);
         self.emit_once(EventKind::RecordingsChanged { meeting });
     }
 

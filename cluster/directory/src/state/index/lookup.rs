@@ -32,6 +32,8 @@ pub(crate) enum Term<'a> {
     KeysOf(&'a TenantId, &'a UserId),
     /// The API keys that a user has created; `None` for keys with an unknown creator.
     KeysBy(&'a TenantId, Option<&'a UserId>),
+    /// The keys of learning platforms, in any tenant.
+    PlatformKeys,
     Invitations(&'a TenantId),
     /// The invitations to an email address (lower case).
     InvitationsTo(&'a TenantId, Cow<'a, str>),
@@ -130,9 +132,10 @@ pub(crate) fn terms_of_mail(mail: &Mail) -> impl Iterator<Item = Term<'_>> {
     terms.into_iter().chain(mail.sender().map(|sender| Term::MailsBy(&mail.tenant, sender)))
 }
 
-pub(crate) fn terms_of_key(key: &ApiKey) -> [Term<'_>; 3] {
+pub(crate) fn terms_of_key(key: &ApiKey) -> impl Iterator<Item = Term<'_>> {
     let by = Term::KeysBy(&key.tenant, key.created_by.as_ref());
-    [Term::Keys(&key.tenant), Term::KeysOf(&key.tenant, &key.user), by]
+    let of_platform = key.platform.as_ref().map(|_| Term::PlatformKeys);
+    [Term::Keys(&key.tenant), Term::KeysOf(&key.tenant, &key.user), by].into_iter().chain(of_platform)
 }
 
 pub(crate) fn terms_of_invitation(invitation: &Invitation) -> impl Iterator<Item = Term<'_>> {

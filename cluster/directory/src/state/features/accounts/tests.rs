@@ -168,6 +168,7 @@ fn create_key(n: u128) -> Command {
         created_at: Timestamp::default(),
         expires_at: None,
         created_by: None,
+        platform: None,
     }))
 }
 

@@ -27,6 +27,7 @@ fn create_key(number: u128, tenant: &str) -> Command {
         created_at: Timestamp::default(),
         expires_at: None,
         created_by: None,
+        platform: None,
     }))
 }
 

@@ -9,7 +9,7 @@ pub enum HandoverRejection {
     #[error("both users are the same")]
     SameUser,
     /// Only its creator's id keeps people without the application's token out of such a room.
-    #[error("the meeting belongs to a LiveKit application")]
+    #[error("the meeting belongs to an application")]
     OwnedByApplication,
     #[error("archived meetings are still being handed to the user")]
     Pending,

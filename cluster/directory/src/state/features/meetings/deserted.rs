@@ -1,5 +1,5 @@
-//! Finds the meetings that end automatically after their people have left: LiveKit rooms, rehearsals, and visits to
-//! personal rooms. Only meetings that have changed or are empty are examined.
+//! Finds the meetings that end automatically after their people have left: the rooms of LiveKit and of platforms,
+//! rehearsals, and visits to personal rooms. Only meetings that have changed or are empty are examined.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,7 +7,9 @@ use std::sync::Arc;
 use crate::model::{MeetingId, Participant, ParticipantId, Timestamp};
 use crate::state::index::is_live;
 use crate::state::tables::Table;
-use crate::state::{Command, LiveKitCommand, MeetingCursor, PersonalRoomCommand, ScheduleCommand, State};
+use crate::state::{
+    Command, LiveKitCommand, MeetingCursor, PersonalRoomCommand, PlatformCommand, ScheduleCommand, State,
+};
 
 /// The leader's list of empty meetings. It is not part of the state, so other nodes pay nothing for it.
 #[derive(Debug, Default)]
@@ -38,7 +40,8 @@ fn is_connected_person(one: &Participant) -> bool {
 
 fn may_end(state: &State, id: MeetingId) -> bool {
     state.meeting(id).filter(|meeting| is_live(meeting)).is_some_and(|meeting| {
-        let is_room = state.livekit_room(id).is_some_and(|room| room.key.is_some());
+        let is_room =
+            state.livekit_room(id).is_some_and(|room| room.key.is_some()) || state.room_settings(id).is_some();
         (is_room || state.rehearsals.contains_key(&id) || state.is_personal(meeting))
             && !state.connected(id).any(is_connected_person)
     })
@@ -47,6 +50,8 @@ fn may_end(state: &State, id: MeetingId) -> bool {
 fn end(state: &State, meeting: MeetingId, now: Timestamp) -> Option<Command> {
     if state.is_idle_room(meeting, now) {
         Some(Command::LiveKit(LiveKitCommand::EndIdleRoom { meeting }))
+    } else if state.is_room_due(meeting, now) {
+        Some(Command::Platform(PlatformCommand::EndDue { meeting }))
     } else if state.is_abandoned_rehearsal(meeting, now) {
         Some(Command::Schedule(ScheduleCommand::EndAbandoned { meeting }))
     } else if state.is_finished_visit(meeting, now) {

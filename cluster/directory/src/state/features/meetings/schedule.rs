@@ -112,7 +112,7 @@ impl State {
             return Ok(Applied::Done);
         }
         // The room's link leads to a new meeting for each visit.
-        if self.is_personal(&meeting) {
+        if self.is_personal(&meeting) || self.platform_meeting(meeting.id).is_some() {
             return Err(Rejection::MeetingEnded);
         }
         meeting.status = MeetingStatus::Scheduled;

@@ -37,6 +37,10 @@ impl State {
         Some((Timestamp::from_millis(vacancy.empty_since?.millis().saturating_add(DESERTED_MS)), vacancy.is_cleared))
     }
 
+    pub(crate) fn empty_since(&self, meeting: MeetingId) -> Option<Timestamp> {
+        self.vacancies.get(&meeting)?.empty_since
+    }
+
     pub(crate) fn change_vacancy(&mut self, meeting: MeetingId, change: impl FnOnce(&mut Vacancy)) {
         if self.cluster_version() < 5 || !self.meeting(meeting).is_some_and(is_live) {
             return;
@@ -77,7 +81,7 @@ impl State {
         }
         let Some(&Vacancy { is_cleared, needs_host, .. }) = self.vacancies.get(&meeting) else { return false };
         self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (None, false));
-        if is_cleared {
+        if is_cleared || self.is_unused_room(meeting) {
             self.start_automatic_recording(meeting);
         }
         needs_host
@@ -89,7 +93,8 @@ impl State {
         if self.deserted_at(meeting).is_none_or(|(at, is_cleared)| self.now < at || is_cleared && !ends) {
             return Err(Rejection::RecordChanged);
         }
-        if ends {
+        // A platform would not find a second recording of the same meeting.
+        if ends || self.platform_recording(meeting).is_some() {
             return self.end_meeting(meeting);
         }
         self.stop_recordings(meeting, |_| true);

@@ -94,13 +94,14 @@ impl State {
     }
 
     /// Whether a participant can be acting host. That takes an account, and the right to host in the tenant's policy.
-    /// A webinar's attendees never can, because they would get all names.
+    /// A webinar's attendees never can, because they would get all names. Nor can an application's attendees.
     pub(crate) fn can_take_over(&self, one: &Participant) -> bool {
         let is_allowed = |meeting: &Meeting| {
             meeting.permits(one.assigned_role(), Permission::SeeAttendees)
                 && self.has_right(&meeting.tenant, one.user.as_ref(), Right::Host)
         };
-        can_host(one) && self.meeting(one.meeting).is_none_or(is_allowed)
+        let is_eligible = one.link.is_none() || one.assigned_role().can_moderate();
+        can_host(one) && is_eligible && self.meeting(one.meeting).is_none_or(is_allowed)
     }
 
     /// Appoints a successor if no host is connected: a co-host, or else the participant who joined first. If nobody can

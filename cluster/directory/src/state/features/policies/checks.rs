@@ -9,8 +9,8 @@ use crate::model::{
 };
 use crate::state::index::is_live;
 use crate::state::{
-    Command, Invitee, LiveKitCommand, MeetingPatch, NewMeeting, PersonalRoomCommand, PolicyRejection, Proposal,
-    ScheduleCommand, ShareCommand, State,
+    Command, Invitee, LiveKitCommand, MeetingPatch, NewMeeting, PersonalRoomCommand, PlatformCommand, PolicyRejection,
+    Proposal, ScheduleCommand, ShareCommand, State,
 };
 
 type Checked = Result<(), PolicyRejection>;
@@ -35,6 +35,7 @@ impl State {
         let new = match &proposal.command {
             Command::CreateMeeting(new)
             | Command::LiveKit(LiveKitCommand::OpenRoom { meeting: new, .. })
+            | Command::Platform(PlatformCommand::Open { meeting: new, .. })
             | Command::PersonalRoom(PersonalRoomCommand::Open { meeting: new, .. }) => new,
             Command::PersonalRoom(PersonalRoomCommand::Create { tenant, user, .. }) => {
                 return Checks::new(self, tenant, user, author)

@@ -1,7 +1,7 @@
 //! Finds the role by which a policy treats a person, and who belongs to the organisation.
 
 use crate::model::{
-    APPLICATION_ROLE, Author, GUEST_ROLE, Participant, ParticipantStatus, Right, TenantId, UserId, UserKind,
+    ADMIN, APPLICATION_ROLE, Author, GUEST_ROLE, Participant, ParticipantStatus, Right, TenantId, UserId, UserKind,
 };
 use crate::state::State;
 
@@ -12,6 +12,13 @@ impl State {
         let Some(user) = user else { return Some(GUEST_ROLE) };
         if user.kind() == UserKind::Application {
             return Some(APPLICATION_ROLE);
+        }
+        // One person can teach one course and attend another, so an application's users all have its own role.
+        if let Some(application) =
+            user.integration_name().filter(|_| self.cluster_version() >= 5).and_then(UserId::of_integration)
+        {
+            let of_key = self.keys_of(tenant, &application).last().and_then(|key| key.user_type.as_deref());
+            return of_key.filter(|role| *role != ADMIN).or(Some(APPLICATION_ROLE));
         }
         if let Some(account) = self.account(tenant, user) {
             return account.user_type.as_deref();
@@ -56,7 +63,14 @@ impl State {
 
     /// Whether a participant may be host or co-host.
     pub(super) fn may_host(&self, tenant: &TenantId, one: &Participant) -> bool {
-        if one.status == ParticipantStatus::Invited {
+        // An application's rights are only for those whom it has made hosts.
+        if let Some(link) = one.link.filter(|link| !link.role.can_moderate()) {
+            let role = link.is_guest.then_some(GUEST_ROLE);
+            if self.policy(tenant).is_some_and(|policy| !policy.allows(role, Right::Host)) {
+                return false;
+            }
+        }
+        if one.status == ParticipantStatus::Invited && one.link.is_none() {
             return self.invitee_may_host(tenant, one.user.as_ref(), one.email.as_deref());
         }
         self.has_right(tenant, one.user.as_ref(), Right::Host)

@@ -406,6 +406,7 @@ impl State {
                 attributes: BTreeMap::new(),
                 device: Device::default(),
                 role: Role::Attendee,
+                link: None,
                 revoked: Vec::new(),
                 is_erased: self.cluster_version() >= 3,
                 blocked_as,

@@ -88,6 +88,7 @@ fn forgetting_a_person_removes_their_data_from_the_state() {
         created_at: Timestamp::default(),
         expires_at: None,
         created_by: None,
+        platform: None,
     };
     log.run(Command::CreateKey(Arc::new(key)));
     for what in [0, 2] {
@@ -357,6 +358,7 @@ fn removing_an_administrator_revokes_what_they_created() {
             created_at: Timestamp::default(),
             expires_at: None,
             created_by: None,
+            platform: None,
         }))
     };
     let by = |who: &str, subject| Author { user: Some(user(who)), ..author(subject) };

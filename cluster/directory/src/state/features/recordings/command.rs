@@ -32,7 +32,7 @@ pub enum RecordingCommand {
         meeting: MeetingId,
         recording: RecordingId,
     },
-    /// Stops a recording. Has no effect if it has already ended.
+    /// Stops a recording, or pauses it in the main room of a platform's meeting. Has no effect if it has already ended.
     Stop {
         meeting: MeetingId,
         recording: RecordingId,

@@ -20,6 +20,8 @@ pub enum RecordingRejection {
     /// The meeting has the maximum number of recordings.
     #[error("meeting has too many recordings")]
     TooMany,
+    #[error("the platform has created the meeting without recording")]
+    ForbiddenByPlatform,
 }
 
 enum_layout!(RecordingRejection {
@@ -29,4 +31,5 @@ enum_layout!(RecordingRejection {
     76 since 2: Held,
     77 since 2: TooMany,
     210 since 3: NotShareable,
+    520 since 5: ForbiddenByPlatform,
 });

@@ -476,6 +476,7 @@ fn webhook_alerts_go_to_the_creator_of_the_api_key() {
         created_at: Timestamp::default(),
         expires_at: None,
         created_by: None,
+        platform: None,
     };
     assert_eq!(log.run_for(author("ada", 1), Command::CreateKey(Arc::new(key))), Applied::Done);
     log.run_for(author(&id.to_string(), 2), create(1));

@@ -1,0 +1,190 @@
+//! Applications that let their own users in. Join links, BigBlueButton's API and LTI all act through an
+//! [`Integration`] (`api/adr/0031-join-links.md`).
+
+pub(crate) mod embedding;
+pub(crate) mod routes;
+
+use std::time::Duration;
+
+use plenary_directory::directory::Written;
+use plenary_directory::model::{
+    ApiKey, LinkGrant, MeetingId, ParticipantId, Recording, Right, Role, Timestamp, UserId, UserKind,
+};
+use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection, Secret};
+use schemars::JsonSchema;
+use serde::Serialize;
+use url::Url;
+use uuid::Uuid;
+
+use crate::app::App;
+use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::join_link::{LinkToken, is_usable};
+use crate::auth::playback_link::PlaybackLink;
+use crate::auth::{User, expiry};
+use crate::client_address::ClientAddress;
+use crate::features::participants::join::MAX_NAME_LENGTH;
+use crate::features::recordings::shares::LINK_PREFIX;
+use crate::features::recordings::view::page_url;
+use crate::http::origin::Site;
+use crate::http::policy::check_maker;
+use crate::http::problem::{Code, Problem};
+use crate::input::text;
+
+/// How long a join link can be opened by default.
+const LINK_LIFETIME: Duration = Duration::from_mins(10);
+
+/// How long an opened join link and a temporary playback link work: a day of classes.
+const SESSION_LIFETIME: Duration = Duration::from_hours(12);
+
+/// The maximum size of a return URL in bytes. It is part of the token, which must fit into a header.
+const RETURN_URL_MAX: usize = 2_000;
+
+/// The key of an application, which has made the current request.
+#[derive(Debug)]
+pub(crate) struct Integration {
+    pub(crate) key: ApiKey,
+    actor: Actor,
+}
+
+/// One of an application's users, and how they may join.
+#[derive(Debug)]
+pub(crate) struct LinkRequest {
+    /// The id by which the application knows them.
+    pub(crate) id: String,
+    pub(crate) name: String,
+    pub(crate) role: Role,
+    /// The application does not vouch for the name.
+    pub(crate) is_guest: bool,
+    pub(crate) skips_waiting_room: bool,
+    /// Ignored unless it is the URL of a web page.
+    pub(crate) return_url: Option<String>,
+    pub(crate) lifetime: Duration,
+}
+
+impl LinkRequest {
+    pub(crate) const fn new(id: String, name: String, role: Role) -> Self {
+        Self { id, name, role, is_guest: false, skips_waiting_room: true, return_url: None, lifetime: LINK_LIFETIME }
+    }
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct JoinLink {
+    /// The page to open or to embed. It signs in anyone who has it as this user.
+    pub(crate) url: String,
+    /// The secret of `url`. It works as a user token in this meeting.
+    pub(crate) token: String,
+    expires_at: Timestamp,
+    /// The user's id in attendance, webhooks, exports and erasure.
+    user_id: UserId,
+    pub(crate) participant_id: ParticipantId,
+}
+
+/// The kinds of links to a recording.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Playback {
+    /// For a platform that stores the link. It is temporary if the policy forbids public links.
+    Permanent,
+    Temporary,
+    /// Temporary, and also plays a recording that is not published.
+    ForHost,
+}
+
+impl Integration {
+    /// The caller has proved that the request comes from the key's owner.
+    pub(crate) fn new(app: &App, key: &ApiKey, address: ClientAddress) -> Result<Self, Problem> {
+        let state = app.directory().read_local();
+        check_maker(&state, &key.tenant, Secret::ApiKey(key.id))?;
+        if !is_usable(&state, key, app.services.clock.now()) {
+            let message = "this key has expired, or its application is disabled: ask an administrator for a new key";
+            return Err(Problem::new(Code::TokenExpired, message));
+        }
+        if key.user.kind() != UserKind::Integration {
+            return Err(application_required());
+        }
+        Ok(Self { key: key.clone(), actor: Actor { key: Some(key.id), ..Actor::user(&key.into(), address) } })
+    }
+
+    pub(crate) const fn audit_context(&self) -> AuditContext<'_> {
+        AuditContext { tenant: &self.key.tenant, actor: &self.actor, request: None }
+    }
+
+    pub(crate) async fn propose(&self, app: &App, meeting: MeetingId, command: Command) -> Result<Written, Problem> {
+        Ok(app.propose(self.audit_context(), Some(meeting), command).await?)
+    }
+
+    /// Makes a join link. The caller has checked that the application manages the meeting.
+    pub(crate) async fn link(
+        &self,
+        app: &App,
+        site: &Site,
+        meeting: MeetingId,
+        request: LinkRequest,
+    ) -> Result<JoinLink, Problem> {
+        let user_id = self.user_for(app, meeting, &request.id)?;
+        let name = [&request.name, &request.id].into_iter().map(|one| text::line(one)).find(|one| !one.is_empty());
+        let command = IntegrationCommand::Link {
+            meeting,
+            participant: ParticipantId::from_uuid(Uuid::now_v7()),
+            user: user_id.clone(),
+            name: name.unwrap_or_default().chars().filter(|one| !one.is_control()).take(MAX_NAME_LENGTH).collect(),
+            grant: LinkGrant {
+                role: request.role,
+                is_guest: request.is_guest,
+                skips_waiting_room: request.skips_waiting_room,
+            },
+        };
+        let written = self.propose(app, meeting, Command::Integration(command)).await?;
+        let Applied::Participants(linked) = written.applied else { return Err(Problem::internal()) };
+        let link = LinkToken {
+            meeting,
+            participant: *linked.first().ok_or_else(Problem::internal)?,
+            key: self.key.id,
+            revision: written.revision,
+            return_url: request.return_url.as_deref().and_then(return_url),
+            is_session: false,
+            exp: expiry(app.services.clock.now(), request.lifetime),
+        };
+        let (expires_at, participant_id) = (link.expires_at(), link.participant);
+        let token = app.tokens.issue_join_link(link)?;
+        let url = site.link(app, &format!("/m/{meeting}#link={token}"));
+        Ok(JoinLink { url, token, expires_at, user_id, participant_id })
+    }
+
+    /// The user with the application's `id`, unless they are disabled or blocked.
+    fn user_for(&self, app: &App, meeting: MeetingId, id: &str) -> Result<UserId, Problem> {
+        let message = "the user's id must have 1 to 200 printable bytes";
+        let id = UserId::of_integration_user(&self.key.user, id)
+            .ok_or_else(|| Problem::of_field(Code::ValidationFailed, "user_id", "out_of_range", message))?;
+        let (state, user) = (app.directory().read_local(), User::new(id, self.key.tenant.clone()));
+        if state.is_disabled(&user.tenant, &user.id) {
+            return Err(AccountRejection::Disabled.into());
+        }
+        let standing = state.meeting(meeting).map(|meeting| user.standing(&state, meeting));
+        if standing.is_some_and(|one| one.with_pseudonyms(|| app.pseudonyms.of_person(&user)).is_blocked()) {
+            return Err(Rejection::ParticipantRemoved.into());
+        }
+        Ok(user.id)
+    }
+
+    /// The player's page for a recording of one of the application's meetings.
+    pub(crate) fn playback_url(&self, app: &App, site: &Site, recording: &Recording, kind: Playback) -> String {
+        let is_permanent = kind == Playback::Permanent
+            && app.directory().read_local().has_right(&self.key.tenant, Some(&self.key.user), Right::SharePublicly);
+        let exp = (!is_permanent).then(|| expiry(app.services.clock.now(), SESSION_LIFETIME));
+        let link = PlaybackLink { recording: recording.id, is_host: kind == Playback::ForHost, exp };
+        let token = app.tokens.issue_playback_link(link).expect("HMAC signs any claims");
+        format!("{}#share={LINK_PREFIX}{token}", page_url(app, site, recording.meeting, recording.id))
+    }
+}
+
+/// A URL that a page can link to without running a script.
+pub(crate) fn return_url(text: &str) -> Option<String> {
+    let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"))?;
+    Some(url.into()).filter(|url: &String| url.len() <= RETURN_URL_MAX)
+}
+
+fn application_required() -> Problem {
+    let message =
+        "only an application's API key can make join links: ask an administrator for a key with `application`";
+    Problem::new(Code::AccessDenied, message)
+}

@@ -1,0 +1,122 @@
+//! Join links, and the origins that may embed a tenant's calls (`api/adr/0031-join-links.md`).
+
+use super::participants::{PARTICIPANT_TEXT_MAX, new_participant};
+use crate::format::{enum_layout, struct_layout};
+use crate::model::{
+    ApiKey, Author, KeyId, LinkGrant, LtiRegistration, MeetingId, Participant, ParticipantId, Platform, TenantId,
+    UserId,
+};
+use crate::state::index::lookup::Term;
+use crate::state::{Applied, FeatureCommand, Place, Properties, Rejection, State};
+
+/// A command of an application that lets its own users in, or about such applications.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum IntegrationCommand {
+    /// Creates or updates the record that a join link stands for. `participant` is the id for a new one.
+    Link {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        user: UserId,
+        name: String,
+        grant: LinkGrant,
+    },
+    SetOrigins {
+        tenant: TenantId,
+        origins: Vec<String>,
+    },
+}
+
+enum_layout!(IntegrationCommand {
+    0 since 5: Link { meeting, participant, user, name, grant },
+    1 since 5: SetOrigins { tenant, origins },
+});
+enum_layout!(Platform { 0 since 5: BigBlueButton { sealed_secret }, 1 since 5: Lti(registration) });
+struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url });
+struct_layout!(LinkGrant { role, is_guest, skips_waiting_room });
+
+impl FeatureCommand for IntegrationCommand {
+    fn meeting(&self) -> Option<MeetingId> {
+        match self {
+            Self::Link { meeting, .. } => Some(*meeting),
+            Self::SetOrigins { .. } => None,
+        }
+    }
+
+    fn properties(&self) -> Properties<'_> {
+        match self {
+            // Links are as frequent as joins, and must not push the hosts' actions out of the audit trail.
+            Self::Link { meeting, .. } => Properties::audited_in("join_link.create", *meeting).by_anyone(),
+            Self::SetOrigins { .. } => Properties::audited("embedding.update"),
+        }
+    }
+
+    fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
+        match self {
+            Self::Link { meeting, participant, user, name, grant } => {
+                let linked = state.link(*meeting, *participant, user, name, *grant)?;
+                // A platform's empty meeting must not end while someone who returns is setting up their devices.
+                if state.platform_meeting(*meeting).is_some() {
+                    state.note_if_empty(*meeting);
+                }
+                Ok(Applied::Participants(vec![linked]))
+            }
+            Self::SetOrigins { tenant, origins } => {
+                state.embedding_origins.change(tenant.clone(), |stored| stored.clone_from(origins));
+                Ok(Applied::Done)
+            }
+        }
+    }
+}
+
+impl State {
+    /// The origins of the pages that may show a tenant's calls in a frame.
+    #[must_use]
+    pub fn embedding_origins(&self, tenant: &TenantId) -> &[String] {
+        self.embedding_origins.get(tenant).map_or(&[], Vec::as_slice)
+    }
+
+    /// The keys of learning platforms in all tenants, oldest first.
+    pub fn platform_keys(&self) -> impl DoubleEndedIterator<Item = &ApiKey> {
+        let keys = self.index.lookup.find(&Term::PlatformKeys).filter_map(|id| self.key(KeyId::from_uuid(id)));
+        keys.filter(|key| key.platform.is_some())
+    }
+
+    fn link(
+        &mut self,
+        meeting: MeetingId,
+        new_id: ParticipantId,
+        user: &UserId,
+        name: &str,
+        grant: LinkGrant,
+    ) -> Result<ParticipantId, Rejection> {
+        let record = self.unless_ended(meeting)?;
+        if name.len() > PARTICIPANT_TEXT_MAX {
+            return Err(Rejection::TooLarge);
+        }
+        if grant.is_guest {
+            self.check_guest(record, None, None)?;
+        }
+        let (name, link) = (name.to_owned(), Some(grant));
+        let Some(known) = self.participant_of(meeting, user) else {
+            if self.participant(meeting, new_id).is_some() {
+                return Err(Rejection::AlreadyExists);
+            }
+            let new = new_participant(meeting, new_id, Some(user), grant.role, self.now);
+            self.put_participant(Participant { name, link, ..new });
+            return Ok(new_id);
+        };
+        let (id, place) = (known.id, self.place_of(known));
+        if place == Place::Blocked {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        // Applications make a new link for each reload of their page, which must not undo a promotion or a renaming.
+        let name = if place == Place::Outside { name } else { known.name.clone() };
+        if known.link.is_none_or(|earlier| earlier.role != grant.role) {
+            self.set_role(meeting, id, grant.role, None)?;
+        }
+        if let Some(known) = self.participant(meeting, id).filter(|one| one.link != link || one.name != name) {
+            self.put_and_notify(Participant { name, link, ..known.clone() });
+        }
+        Ok(id)
+    }
+}
