@@ -1,5 +1,7 @@
 //! LTI 1.3 launches, and what is refused.
 
+#![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
+
 pub(crate) mod platform;
 mod rooms;
 

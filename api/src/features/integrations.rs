@@ -184,7 +184,6 @@ pub(crate) fn return_url(text: &str) -> Option<String> {
 }
 
 fn application_required() -> Problem {
-    let message =
-        "only an application's API key can make join links: ask an administrator for a key with `application`";
+    let message = "join links need an API key with an application ID (`application`): ask an administrator for one";
     Problem::new(Code::AccessDenied, message)
 }

@@ -83,6 +83,8 @@ async fn links_admit_named_users_and_the_meetings_id_admits_nobody() {
     let app = Application::new(json!({"waiting_room_enabled": true, "meeting_password": "correct horse"})).await;
     let (ada, bob) = (app.enter("ada", "host").await, app.enter("bob", "attendee").await);
     assert_eq!([app.role(&ada), app.role(&bob)], [Role::Host, Role::Attendee]);
+    let preview = app.ask(&bob["token"], "GET", "/preview", Value::Null).await.json()["data"].take();
+    assert_eq!((&preview["account_name"], &preview["host_name"]), (&json!("Dr bob"), &Value::Null));
     assert_eq!(bob["user_id"], "plenary-app:campus:bob");
     let record = app.lesson.record(&text(&bob["participant_id"]));
     assert_eq!((record.name.as_str(), record.is_unverified()), ("Dr bob", false));

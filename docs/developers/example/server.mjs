@@ -16,8 +16,9 @@ const USERS = new Map([
 async function plenary(method, path, body) {
   const headers = { authorization: `Bearer ${KEY}`, 'content-type': 'application/json' };
   const response = await fetch(`${PLENARY}/api/${path}`, { method, headers, body: JSON.stringify(body) });
-  if (!response.ok) throw new Error(`${method} /api/${path}: ${await response.text()}`);
-  return (await response.json()).data;
+  const { data, message } = await response.json();
+  if (!response.ok) throw new Error(message);
+  return data;
 }
 
 const meeting = MEETING ?? (await plenary('POST', 'meeting', { meeting_name: 'Algebra' })).id;

@@ -216,6 +216,10 @@ fn denied_to(state: &State, meeting: &Meeting, standing: &Standing<'_>) -> Vec<P
 
 fn host_name(state: &State, meeting: &Meeting) -> Option<String> {
     let Meeting { id, tenant, creator, .. } = meeting;
+    // The name of an application's key is that of no host.
+    if creator.integration_name().is_some() {
+        return None;
+    }
     let names = [
         state.account(tenant, creator).map(|account| &account.name),
         state.person(tenant, creator).map(|person| &person.name),

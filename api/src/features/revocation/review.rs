@@ -50,7 +50,9 @@ fn unattributed(state: &State, tenant: &TenantId, now: Timestamp) -> Vec<Unattri
             found.push(UnattributedSecret { kind, name: name.to_owned(), created_at, path });
         }
     };
-    for key in state.keys(tenant).filter(|key| key.expires_at.is_none_or(|end| end > now)) {
+    // Only `plenary dev` makes an application's key without a creator.
+    let keys = state.keys(tenant).filter(|key| key.created_by.is_some() || key.user.integration_name().is_none());
+    for key in keys.filter(|key| key.expires_at.is_none_or(|end| end > now)) {
         check(Secret::ApiKey(key.id), SecretKind::ApiKey, &key.name, key.created_at, format!("/api/keys/{}", key.id));
     }
     for key in state.livekit_keys().filter(|key| key.tenant == *tenant) {

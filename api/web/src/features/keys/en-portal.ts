@@ -4,7 +4,7 @@ import { translated } from '../../text/translation';
 
 export const keysText = translated('keys', {
   title: 'API keys',
-  intro: 'An API key lets an application, such as your learning platform, create and manage meetings.',
+  intro: 'An API key lets an application create and manage meetings.',
   none: 'No API keys yet',
   noneHint: 'Create one key for each application, so that you can revoke it without affecting the others.',
   add: 'New API key',

@@ -1915,7 +1915,7 @@ export const portal: PortalTexts = {
     },
   },
   keys: {
-    intro: 'Mit einem API-Schlüssel kann eine Anwendung, etwa Ihre Lernplattform, Meetings erstellen und verwalten.',
+    intro: 'Mit einem API-Schlüssel kann eine Anwendung Meetings erstellen und verwalten.',
     none: 'Noch keine API-Schlüssel',
     noneHint:
       'Erstellen Sie für jede Anwendung einen eigenen Schlüssel, damit Sie ihn unabhängig von den anderen widerrufen können.',

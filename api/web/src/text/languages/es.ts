@@ -1916,7 +1916,7 @@ export const portal: PortalTexts = {
     },
   },
   keys: {
-    intro: 'Una clave de API permite que una aplicación, como su plataforma educativa, cree y administre reuniones.',
+    intro: 'Una clave de API permite que una aplicación cree y administre reuniones.',
     none: 'Aún no hay claves de API',
     noneHint: 'Cree una clave para cada aplicación, y así podrá revocarla sin afectar a las demás.',
     add: 'Nueva clave de API',

@@ -1939,8 +1939,7 @@ export const portal: PortalTexts = {
     },
   },
   keys: {
-    intro:
-      'Une clé API permet à une application, comme votre plateforme d’apprentissage, de créer et de gérer des réunions.',
+    intro: 'Une clé API permet à une application de créer et de gérer des réunions.',
     none: 'Aucune clé API pour l’instant',
     noneHint: 'Créez une clé par application pour pouvoir la révoquer sans affecter les autres.',
     add: 'Nouvelle clé API',

@@ -1903,7 +1903,7 @@ export const portal: PortalTexts = {
     },
   },
   keys: {
-    intro: 'Uma chave de API permite que um aplicativo, como sua plataforma de ensino, crie e gerencie reuniões.',
+    intro: 'Uma chave de API permite que um aplicativo crie e gerencie reuniões.',
     none: 'Ainda não há chaves de API',
     noneHint: 'Crie uma chave para cada aplicativo, para poder revogá-la sem afetar os outros.',
     add: 'Nova chave de API',

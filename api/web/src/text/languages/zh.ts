@@ -1739,7 +1739,7 @@ export const portal: PortalTexts = {
     },
   },
   keys: {
-    intro: '借助 API 密钥，学习平台等应用可以创建和管理会议。',
+    intro: '借助 API 密钥，应用可以创建和管理会议。',
     none: '暂无 API 密钥',
     noneHint: '请为每个应用单独创建密钥，这样撤销时不会影响其他应用。',
     add: '新建 API 密钥',
