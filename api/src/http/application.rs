@@ -30,5 +30,5 @@ pub(super) async fn reader(app: &App, meeting: MeetingId, parts: &mut Parts) -> 
     let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
     let identify = app.feature::<Applications>().0;
     let Some(user) = identify(app, parts, address, meeting).await? else { return Ok(None) };
-    SignedInUser::new(app, user, parts).await.map(Some)
+    SignedInUser::new(app, user, None, parts).await.map(Some)
 }

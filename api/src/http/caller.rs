@@ -10,7 +10,7 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
-use plenary_directory::model::{ApiKey, IdempotencyKey, MeetingId, ParticipantId, TenantId, UserId};
+use plenary_directory::model::{ApiKey, IdempotencyKey, KeyId, MeetingId, ParticipantId, TenantId, UserId};
 use plenary_directory::state::{AccountRejection, Rejection, Secret, State, UserSession};
 use uuid::Uuid;
 
@@ -139,9 +139,8 @@ impl Deref for SignedInUser {
 }
 
 impl SignedInUser {
-    pub(super) async fn new(app: &App, user: User, parts: &mut Parts) -> Result<Self, Problem> {
+    pub(super) async fn new(app: &App, user: User, key: Option<KeyId>, parts: &mut Parts) -> Result<Self, Problem> {
         let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
-        let key = bearer_token(parts)?.or_else(|| cookie_token(parts)).and_then(parse_key).map(|(id, _)| id);
         let actor = Actor { key, ..Actor::user(&user, address) };
         let requester = Requester::new(app, user.tenant.clone(), actor, user.id.as_str(), parts)?;
         Ok(Self { requester: Requester { reads_directory: user.is_member(), ..requester }, user })
@@ -150,7 +149,7 @@ impl SignedInUser {
     /// Signs in a host who is in a meeting and sent their room token instead of a user token.
     pub(crate) async fn by_room_token(app: &App, user: User, parts: &mut Parts) -> Result<Self, Problem> {
         count_request(app, &quota_key(&user), parts)?;
-        Self::new(app, user, parts).await
+        Self::new(app, user, None, parts).await
     }
 
     /// See [`Requester::audit_context`].
@@ -352,27 +351,33 @@ pub(crate) fn bearer_token(parts: &Parts) -> Result<Option<&str>, Problem> {
     }
 }
 
+/// The user of a request, and the API key with which it was made.
+async fn authenticate(app: &App, parts: &mut Parts) -> Result<(Option<User>, Option<KeyId>), Problem> {
+    let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
+    let key_in = |token: &str| parse_key(token).map(|(id, _)| id);
+    let Some(token) = bearer_token(parts)? else {
+        let user = user_of_cookie(app, parts, address).await?;
+        if user.is_none() {
+            count_anonymous(app, address)?;
+        }
+        return Ok((user, cookie_token(parts).and_then(key_in)));
+    };
+    if is_link_token(token) {
+        return Box::pin(LinkedCaller::from_request_parts(parts, app)).await.map(|caller| (Some(caller.1), None));
+    }
+    let (user, key) = (identify(app, token, &parts.method, address).await?, key_in(token));
+    // Requests with API keys are not rate-limited, because one application can act for many people.
+    if key.is_none() {
+        count_request(app, &quota_key(&user), parts)?;
+    }
+    Ok((Some(user), key))
+}
+
 impl FromRequestParts<App> for MaybeCaller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
-        let Some(token) = bearer_token(parts)? else {
-            let user = user_of_cookie(app, parts, address).await?;
-            if user.is_none() {
-                count_anonymous(app, address)?;
-            }
-            return Ok(Self(user));
-        };
-        if is_link_token(token) {
-            return Box::pin(LinkedCaller::from_request_parts(parts, app)).await.map(|caller| Self(Some(caller.1)));
-        }
-        let user = identify(app, token, &parts.method, address).await?;
-        // Requests with API keys are not rate-limited, because one application can act for many people.
-        if parse_key(token).is_none() {
-            count_request(app, &quota_key(&user), parts)?;
-        }
-        Ok(Self(Some(user)))
+        authenticate(app, parts).await.map(|(user, _)| Self(user))
     }
 }
 
@@ -428,8 +433,8 @@ impl FromRequestParts<App> for Caller {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
-        let MaybeCaller(user) = MaybeCaller::from_request_parts(parts, app).await?;
-        SignedInUser::new(app, user.ok_or_else(token_required)?, parts).await.map(Self)
+        let (user, key) = authenticate(app, parts).await?;
+        SignedInUser::new(app, user.ok_or_else(token_required)?, key, parts).await.map(Self)
     }
 }
 
