@@ -59,7 +59,7 @@
         required
         type="url"
         dir="ltr"
-        placeholder="https://app.example.org"
+        placeholder={words.originPlaceholder}
         data-testid="origin"
         bind:this={field}
         bind:value={entered}

@@ -33,6 +33,7 @@ export const integrationsText = translated('integrations', {
     intro: 'These sites may show calls inside their pages. Add only sites that you trust.',
     none: 'No site may embed calls yet',
     origin: 'Origin of the site',
+    originPlaceholder: 'https://app.example.org',
     add: 'Allow',
     remove: 'Remove',
     removeQuestion: (origin: string) => `${origin} will no longer be able to embed calls.`,

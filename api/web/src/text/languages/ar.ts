@@ -1838,6 +1838,7 @@ export const portal: PortalTexts = {
       intro: 'يمكن لهذه المواقع عرض المكالمات داخل صفحاتها. لا تضف إلا المواقع التي تثق بها.',
       none: 'لا يُسمح لأي موقع بتضمين المكالمات بعد',
       origin: 'أصل الموقع (origin)',
+      originPlaceholder: 'https://app.example.org',
       add: 'سماح',
       remove: 'إزالة',
       removeQuestion: (origin) => `لن يتمكن ${isolate(origin)} من تضمين المكالمات بعد الآن.`,

@@ -1909,6 +1909,7 @@ export const portal: PortalTexts = {
       intro: 'Diese Websites dürfen Anrufe in ihren Seiten zeigen. Fügen Sie nur Websites hinzu, denen Sie vertrauen.',
       none: 'Noch darf keine Website Anrufe einbetten',
       origin: 'Origin der Website',
+      originPlaceholder: 'https://app.example.org',
       add: 'Erlauben',
       remove: 'Entfernen',
       removeQuestion: (origin) => `${origin} kann dann keine Anrufe mehr einbetten.`,

@@ -1910,6 +1910,7 @@ export const portal: PortalTexts = {
       intro: 'Estos sitios pueden mostrar llamadas en sus páginas. Agregue solo sitios de confianza.',
       none: 'Ningún sitio puede insertar llamadas todavía',
       origin: 'Origen del sitio',
+      originPlaceholder: 'https://app.example.org',
       add: 'Permitir',
       remove: 'Quitar',
       removeQuestion: (origin) => `${origin} ya no podrá insertar llamadas.`,

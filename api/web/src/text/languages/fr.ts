@@ -1933,6 +1933,7 @@ export const portal: PortalTexts = {
       intro: 'Ces sites peuvent afficher des appels dans leurs pages. N’ajoutez que des sites de confiance.',
       none: 'Aucun site ne peut encore intégrer d’appels',
       origin: 'Origine du site',
+      originPlaceholder: 'https://app.example.org',
       add: 'Autoriser',
       remove: 'Retirer',
       removeQuestion: (origin) => `${origin} ne pourra plus intégrer d’appels.`,

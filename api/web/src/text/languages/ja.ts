@@ -1800,6 +1800,7 @@ export const portal: PortalTexts = {
       intro: 'これらのサイトはページ内に通話を表示できます。信頼できるサイトだけを追加してください。',
       none: '通話を埋め込めるサイトはまだありません',
       origin: 'サイトのオリジン',
+      originPlaceholder: 'https://app.example.org',
       add: '許可',
       remove: '削除',
       removeQuestion: (origin) => `${origin}は通話を埋め込めなくなります。`,

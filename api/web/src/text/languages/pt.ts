@@ -1897,6 +1897,7 @@ export const portal: PortalTexts = {
       intro: 'Estes sites podem mostrar chamadas em suas páginas. Adicione apenas sites em que você confia.',
       none: 'Nenhum site pode incorporar chamadas ainda',
       origin: 'Origem do site',
+      originPlaceholder: 'https://app.example.org',
       add: 'Permitir',
       remove: 'Remover',
       removeQuestion: (origin) => `${origin} não poderá mais incorporar chamadas.`,

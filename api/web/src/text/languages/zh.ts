@@ -1733,6 +1733,7 @@ export const portal: PortalTexts = {
       intro: '这些网站可以在其页面中显示通话。请只添加您信任的网站。',
       none: '暂无可嵌入通话的网站',
       origin: '网站的源（origin）',
+      originPlaceholder: 'https://app.example.org',
       add: '允许',
       remove: '移除',
       removeQuestion: (origin) => `${origin} 将无法再嵌入通话。`,
