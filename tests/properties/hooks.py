@@ -12,7 +12,7 @@ import sys
 import urllib.request
 
 import schemathesis
-from valid_requests import DESTROYS, FORM, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
+from valid_requests import CALLERS, DESTROYS, FORM, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
 
 # These operations need an identity provider, an LDAP server or a mail server, which this node does not have.
 NEED_SERVERS = {
@@ -59,7 +59,6 @@ def before_call(context, case, kwargs):
     if streamed and label != streaming_for:
         stop_streams()
         valid_paths.pop(streaming_for, None)
-    who = HOST
     counts[label] += 1
     if counts[label] == 1:
         valid_paths[label], case.query, body = valid_request(label)
@@ -75,6 +74,7 @@ def before_call(context, case, kwargs):
             valid_paths[label] = valid_request(label)[0]
         case.path_parameters = dict(valid_paths[label])
     streaming_for = label if streamed else None
+    who = CALLERS.get(str((case.path_parameters or {}).get("meeting_id")), HOST)
     if label == "DELETE /api/me":
         who = token(member()[0]["user_id"])
     if label == "POST /api/auth/password":

@@ -5,9 +5,11 @@ of another node.
 """
 
 import base64
+import hashlib
 import itertools
 import json
 import os
+import re
 import subprocess
 import sys
 import urllib.error
@@ -317,6 +319,45 @@ def address():
     return {"email": f"{next(names)}@example.org"}
 
 
+# The token for the requests about a meeting, if the usual caller has no part in it.
+CALLERS = {}
+LINK = {"user_id": "7", "name": "Bob"}
+
+
+def application_meeting():
+    key = ask("POST", "/api/keys", {"name": "Campus", "application": "campus"})["key"]
+    where = ask("POST", "/api/meeting", {"meeting_name": "Tried"}, key)["id"]
+    CALLERS[where] = key
+    return {"meeting_id": where}
+
+
+def linked():
+    where = application_meeting()["meeting_id"]
+    CALLERS[where] = ask("POST", f"/api/meeting/{where}/join-links", LINK, CALLERS[where])["token"]
+    return {"meeting_id": where}
+
+
+def document():
+    """Slides that a platform has sent through BigBlueButton's API, with a host as the caller."""
+    secret = ask("POST", "/api/keys", {"name": "Courses", "application": next(names), "platform": "bigbluebutton"})["key"]
+
+    def call(name, query, body=None):
+        checksum = hashlib.sha256((name + query + secret).encode()).hexdigest()
+        with urllib.request.urlopen(f"{URL}/bigbluebutton/api/{name}?{query}&checksum={checksum}", body, DEADLINE_SECONDS) as answer:
+            return answer.read().decode()
+
+    content = base64.b64encode(b"%PDF-1.7")
+    call("create", "meetingID=1", b'<modules><module><document name="1.pdf">%s</document></module></modules>' % content)
+    where, link = re.search("/m/(.+)#link=([^<]+)", call("join", "meetingID=1&fullName=Ada&role=MODERATOR&redirect=false")).groups()
+    CALLERS[where] = link
+
+    def sent():
+        return ask("GET", f"/api/meeting/{where}/platform", who=link)["documents"][0]
+
+    until("the document is stored", lambda: sent()["status"] == "ready", DEADLINE_SECONDS)
+    return {"meeting_id": where, "document_id": sent()["id"]}
+
+
 def of(make_path, body=None):
     return lambda: (make_path(), body)
 
@@ -442,6 +483,12 @@ GOOD = {
     "GET /api/codes/{code}": of(personal_room),
     "DELETE /api/me/room": of(personal_room),
     "POST /api/keys": of(dict, {"name": "Timetable"}),
+    "PUT /api/embedding": of(dict, {"origins": ["https://app.example.org"]}),
+    f"POST {MEETING}/join-links": of(application_meeting, LINK),
+    f"POST {MEETING}/link-session": of(linked),
+    f"GET {MEETING}/platform/documents/{{document_id}}": of(document),
+    f"DELETE {MEETING}/platform/documents/{{document_id}}": of(document),
+    f"PUT {MEETING}/platform/documents/{{document_id}}/deck": of(document, {"name": "Week 1"}),
     "POST /api/livekit/keys": of(dict, {"name": "Agent"}),
     "DELETE /api/livekit/keys/{key_id}": lambda: ({"key_id": ask("POST", "/api/livekit/keys", {"name": "Agent"})["id"]}, None),
     "GET /api/people/{user_id}/export": lambda: (member()[0], None),
