@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use crate::support::campus::{succeed, text};
 use crate::support::forged::{forged, good};
 use crate::support::{Answer, World, offer, request};
 use axum::http::StatusCode;
@@ -34,6 +35,15 @@ const WITHOUT_TOKENS: [&str; 18] = [
     "/{session}",
 ];
 
+/// The token of a join link, from an application that the host makes a co-host.
+async fn join_link(world: &World, meeting: &str, host: &str) -> String {
+    let admin = world.token_with("root", "campus_123", Some("admin"));
+    let key = succeed(world, "POST", "keys", Some(&admin), json!({"name": "App", "application": "app"})).await;
+    succeed(world, "PATCH", &format!("meeting/{meeting}"), Some(host), json!({"co_hosts": [key["user_id"]]})).await;
+    let (path, user) = (format!("meeting/{meeting}/join-links"), json!({"user_id": "7", "name": "Eve"}));
+    text(&succeed(world, "POST", &path, key["key"].as_str(), user).await["token"])
+}
+
 #[tokio::test]
 async fn forged_tokens_are_rejected_by_every_endpoint() {
     let world = World::new();
@@ -41,7 +51,7 @@ async fn forged_tokens_are_rejected_by_every_endpoint() {
     let claims =
         json!({"sub": "ada", "campus_id": "campus_123", "aud": "plenary-user", "user_type": "admin", "exp": exp});
     let mut bad = forged(&claims, "sub");
-    let (id, _) = world.live().await;
+    let (id, host) = world.live().await;
     bad.push(("a room token".to_owned(), world.room_token(&id, "bob").await));
     bad.push(("the id of an address".to_owned(), world.token("mailto:ada@example.org")));
     assert!(bad.len() >= 60, "{}", bad.len());
@@ -88,7 +98,8 @@ async fn forged_tokens_are_rejected_by_every_endpoint() {
         let is_complete = is_whip
             || is_join
             || matches!((&**method, *route), (_, "/api/meeting" | "/api/meeting/system/stats") | ("GET", "/api/keys"));
-        let Answer { status, text, .. } = ask(&good(&claims)).await;
+        let valid = if route.ends_with("/link-session") { join_link(&world, &id, &host).await } else { good(&claims) };
+        let Answer { status, text, .. } = ask(&valid).await;
         let is_accepted = status.is_success() || !is_complete && status != StatusCode::UNAUTHORIZED;
         assert!(is_accepted, "the original token is valid at {method} {path}: {text}");
         world.directory.restore(Arc::clone(&start));

@@ -128,6 +128,9 @@ tours! {
         Start, Join(Learner, Page), Knock(Member, Page), Publish, Leave(Teacher), Wait(16), End, Archive, Start,
         Join(OtherLearner, Page), Search(OtherLearner),
     ];
+    an_applications_user_who_leaves_early_reads_the_whole_occurrence in JoinLinks: [
+        Start, Join(Learner, Page), Leave(Learner), Write(Teacher), End, Start, Join(Learner, Page),
+    ];
     visitors_of_a_personal_room_stay_apart in PersonalRoom: [
         Start, Join(Guest, Page), Publish, Leave(Guest), Join(Member, SocketIo), Publish, Search(Member), Abandon,
         DeleteRoom,

@@ -130,6 +130,12 @@ impl School {
         for command in due {
             node.propose(command).await?;
         }
+        // A platform's meeting ends in the leader's next round, once the joins that never connected are undone.
+        if self.facts.kind.is_platform() {
+            for command in DesertedMeetings::default().due(&node.state(), now) {
+                node.propose(command).await?;
+            }
+        }
         for command in Desertions::default().due(&node.state(), now).into_iter().filter(|_| minutes >= 15) {
             node.propose(command).await?;
         }

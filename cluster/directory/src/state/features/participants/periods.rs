@@ -106,11 +106,12 @@ impl State {
         if self.is_personal(meeting) {
             return Periods::merged(periods);
         }
-        // The user directory has everyone who has joined, except guests.
+        // The user directory has everyone who has joined, except guests and the users of applications.
         let person = who.account().and_then(|user| self.person(&meeting.tenant, user));
+        let is_user = person.is_some() || who.link.is_some_and(|link| !link.is_guest);
         for (start, end) in self.occurrences_since_arrival(meeting, who) {
             let left = stays_between(&stays, start, end).map(|(_, to)| to).max();
-            periods.extend(left.map(|left| (start, if person.is_some() { end } else { left })));
+            periods.extend(left.map(|left| (start, if is_user { end } else { left })));
         }
         // Clients load the chat while they connect. A participant who has left must reconnect to read more.
         if who.status == ParticipantStatus::Joining && !(is_live(meeting) && self.attended_latest(who)) {
