@@ -1,7 +1,7 @@
 //! Finds the [`Standing`] of the person behind a token. The directory decides what follows from it.
 
 use aws_lc_rs::digest::{SHA256, digest};
-use plenary_directory::model::{Meeting, UserId};
+use plenary_directory::model::{Meeting, UserId, UserKind};
 use plenary_directory::state::{Principal, Rejection, Standing, State};
 
 use super::{GUEST, Grant, Owner, User};
@@ -48,9 +48,16 @@ impl Owner {
         self.user.standing(state, meeting).with_pseudonyms(|| self.pseudonym.into_iter().collect())
     }
 
-    fn is_erased(&self, state: &State) -> bool {
-        self.listed_at.is_some_and(|at| state.revision() >= at)
-            && state.person(&self.user.tenant, &self.user.id).is_none()
+    fn is_erased(&self, state: &State, meeting: &Meeting) -> bool {
+        let User { tenant, id, .. } = &self.user;
+        let is_listed = || {
+            if id.kind() == UserKind::IntegrationUser {
+                state.participant_of(meeting.id, id).is_some()
+            } else {
+                state.person(tenant, id).is_some()
+            }
+        };
+        self.listed_at.is_some_and(|at| state.revision() >= at) && !is_listed()
     }
 
     pub(super) fn has_new_password(&self, state: &State) -> bool {
@@ -65,7 +72,7 @@ impl Owner {
             return state.has_lost_access(tenant, id) || !self.standing(state, meeting).belongs();
         }
         self.account.is_some_and(|known_at| state.revision() >= known_at) && state.account(tenant, id).is_none()
-            || self.is_erased(state)
+            || self.is_erased(state, meeting)
             || state.is_disabled(tenant, id)
             || state.disabled_at(tenant, id) > self.disabled_at
     }
@@ -92,7 +99,7 @@ impl Grant {
         let user = self.owner.as_ref().map(|owner| &owner.user);
         let record = user.and_then(|user| user.standing(state, meeting).record());
         let credentials = user.and_then(|user| state.credential_revision(&user.tenant, &user.id));
-        let erased = self.owner.as_ref().filter(|owner| owner.is_erased(state)).map(|_| state.revision());
+        let erased = self.owner.as_ref().filter(|owner| owner.is_erased(state, meeting)).map(|_| state.revision());
         [Some(meeting.revision), record.map(|record| record.revision), erased.or(credentials)]
     }
 

@@ -228,6 +228,21 @@ async fn users_are_in_the_attendance_and_can_be_exported_and_erased_after_archiv
 }
 
 #[tokio::test]
+async fn erasure_ends_only_that_users_viewer_token() {
+    let app = Application::new(json!({"guests_allowed": true})).await;
+    let watch = async |user: &str| {
+        let (link, join) = (app.link(user, "attendee").await, json!({"participant_name": user, "audience": true}));
+        app.ask(&link["token"], "POST", "/join", join).await.json()["data"]["access_token"].take()
+    };
+    let read = async |token: &Value| app.ask(token, "GET", "/chat", Value::Null).await;
+    let (bob, eve) = (watch("bob").await, watch("eve").await);
+    assert_eq!(read(&bob).await.status, 200);
+    app.by_admin("DELETE", "people/plenary-app:campus:bob", Value::Null).await;
+    assert_eq!(read(&bob).await.status, 403);
+    assert_eq!(read(&eve).await.status, 200);
+}
+
+#[tokio::test]
 async fn a_block_outlasts_erasure_even_for_a_hosts_link() {
     let app = Application::new(json!({})).await;
     let removal = json!({"participant_ids": [app.enter("eve", "attendee").await["participant_id"]]});

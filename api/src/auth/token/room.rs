@@ -48,7 +48,8 @@ pub struct Owner {
     /// The log index of the user's latest disabling when they joined. A later one revokes the token for good.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disabled_at: Option<u64>,
-    /// For a user without an account, a log index at which the user directory had them. Erasure removes them from it.
+    /// For a user without an account, a log index at which the user directory had them, or the meeting had the record
+    /// of their join link. Erasure removes them from both.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub listed_at: Option<u64>,
 }

@@ -340,7 +340,8 @@ impl JoinRequest {
         let account = state.account(&user.tenant, &user.id).map(|_| state.revision());
         let pseudonym = Some(app.pseudonyms.of_user(&user.tenant, &user.id));
         let disabled_at = state.disabled_at(&user.tenant, &user.id);
-        let listed_at = state.person(&user.tenant, &user.id).filter(|_| account.is_none()).map(|_| state.revision());
+        let is_listed = user.id.kind() == UserKind::IntegrationUser || state.person(&user.tenant, &user.id).is_some();
+        let listed_at = (is_listed && account.is_none()).then(|| state.revision());
         let user = User { name: None, picture: None, ..user.clone() };
         Some(Box::new(Owner { user, account, pseudonym, disabled_at, listed_at }))
     }
