@@ -5,6 +5,7 @@ pub(crate) mod conformance;
 pub(crate) mod encoders;
 pub(crate) mod forged;
 pub(crate) mod lesson;
+pub(crate) mod log;
 pub(crate) mod peers;
 pub(crate) mod recorder;
 pub(crate) mod socket;

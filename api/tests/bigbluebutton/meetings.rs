@@ -4,8 +4,10 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::MeetingStatus;
 use plenary_directory::state::{Command, PlatformCommand};
 use serde_json::json;
+use tracing::Level;
 
 use super::platform::{Platform, STUDENT, TEACHER, Xml};
+use crate::support::log::Log;
 use crate::support::request;
 
 #[tokio::test]
@@ -69,6 +71,23 @@ async fn a_join_url_with_a_create_time_ends_with_its_meeting_and_a_browser_is_to
     let page = lms.world().send(visit).await;
     assert!(page.status == 403 && page.text.contains("<p>this link is for an earlier meeting"), "{page:?}");
     assert_eq!([&page.headers["referrer-policy"], &page.headers["cache-control"]], ["no-referrer", "no-store"]);
+}
+
+#[tokio::test]
+async fn a_join_url_and_its_link_stay_out_of_the_log_at_every_level() {
+    let lms = Platform::new().await;
+    let (log, _guard) = Log::capture(Level::TRACE);
+    lms.create("attendeePW=open-sesame").await;
+    let url = lms.url("join", "meetingID=maths&fullName=Kimberley&userID=3&password=open-sesame");
+    lms.follow(&url).await;
+    assert_eq!(lms.get(&url.replace("/bigbluebutton", "")).await.status, 404);
+    lms.end().await;
+    assert_eq!(Xml::of(&lms.get(&url).await).at("messageKey"), "notFound");
+    let logged = log.take();
+    assert!(logged.contains("request refused"), "{logged}");
+    for secret in [url.rsplit_once('=').unwrap().1, "open-sesame", "Kimberley", "link_ey"] {
+        assert!(!logged.contains(secret), "{secret}: {logged}");
+    }
 }
 
 #[tokio::test]

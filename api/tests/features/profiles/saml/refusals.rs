@@ -1,56 +1,29 @@
 //! The responses that must sign nobody in, and the cause that each leaves in the log.
 
-use std::io::{self, Write};
-use std::sync::Arc;
-
-use parking_lot::Mutex;
-use tracing::subscriber::DefaultGuard;
+use tracing::Level;
 
 use super::super::cause;
 use super::super::single_sign_on::Browser;
 use super::provider::{Asked, ENTITY, Key, SITE, element};
 use super::{finish, scene, visit};
+use crate::support::log::Log;
 use crate::support::{Answer, World};
 
-/// What this thread has logged.
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
-
-impl Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().extend_from_slice(bytes);
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-impl Log {
-    fn capture() -> (Self, DefaultGuard) {
-        let log = Self::default();
-        let writer = log.clone();
-        let subscriber = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
-        (log, tracing::subscriber::set_default(subscriber))
-    }
-
-    #[track_caller]
-    fn assert_refused(&self, answer: &Answer, expected: &str, case: &str) {
-        assert!(!answer.status.is_success() && !answer.headers.contains_key("set-cookie"), "{case}: {answer:?}");
-        assert_eq!(cause(answer), expected, "{case}: {}", answer.text);
-        let logged = String::from_utf8(std::mem::take(&mut *self.0.lock())).unwrap();
-        let has_cause =
-            |line: &str| line.contains("a single sign-on failed") && line.contains(&format!("cause=\"{expected}\""));
-        assert!(logged.lines().any(has_cause), "{case}: {logged}");
-    }
+#[track_caller]
+fn assert_refused(log: &Log, answer: &Answer, expected: &str, case: &str) {
+    assert!(!answer.status.is_success() && !answer.headers.contains_key("set-cookie"), "{case}: {answer:?}");
+    assert_eq!(cause(answer), expected, "{case}: {}", answer.text);
+    let logged = log.take();
+    let has_cause =
+        |line: &str| line.contains("a single sign-on failed") && line.contains(&format!("cause=\"{expected}\""));
+    assert!(logged.lines().any(has_cause), "{case}: {logged}");
 }
 
 /// Sends each case, with its name and its cause, and then the genuine response, which must still work.
 async fn check(world: &World, (mut browser, asked): (Browser, Asked), genuine: &str, cases: &[(&str, &str, String)]) {
-    let (log, _guard) = Log::capture();
+    let (log, _guard) = Log::capture(Level::INFO);
     for (case, expected, xml) in cases {
-        log.assert_refused(&finish(world, &mut browser, &asked, xml).await, expected, case);
+        assert_refused(&log, &finish(world, &mut browser, &asked, xml).await, expected, case);
     }
     let finished = finish(world, &mut browser, &asked, genuine).await;
     assert!(finished.status.is_success(), "{}", finished.text);
@@ -156,16 +129,16 @@ async fn a_response_works_once_in_the_whole_cluster() {
     let (world, provider) = scene();
     let (other, (mut browser, asked)) = (world.second_node().await, visit(&world).await);
     let (response, copy) = (provider.key.sign_assertion(&asked.response()), browser.clone());
-    let (log, _guard) = Log::capture();
+    let (log, _guard) = Log::capture(Level::INFO);
     let (mut first, mut second) = (copy.clone(), copy.clone());
     let (one, two) =
         tokio::join!(finish(&world, &mut first, &asked, &response), finish(&other, &mut second, &asked, &response));
     assert_ne!(one.status.is_success(), two.status.is_success(), "{} {}", one.text, two.text);
-    log.assert_refused(if one.status.is_success() { &two } else { &one }, "replayed", "at the same time");
-    log.assert_refused(&finish(&other, &mut browser, &asked, &response).await, "replayed", "with the cookie");
+    assert_refused(&log, if one.status.is_success() { &two } else { &one }, "replayed", "at the same time");
+    assert_refused(&log, &finish(&other, &mut browser, &asked, &response).await, "replayed", "with the cookie");
     let mut thief = Browser::default();
-    log.assert_refused(&finish(&other, &mut thief, &asked, &response).await, "not_started", "without a cookie");
+    assert_refused(&log, &finish(&other, &mut thief, &asked, &response).await, "not_started", "without a cookie");
     let (mut thief, own) = visit(&world).await;
-    log.assert_refused(&finish(&other, &mut thief, &asked, &response).await, "wrong_state", "with another cookie");
-    log.assert_refused(&finish(&other, &mut thief, &own, &response).await, "wrong_request", "with its own state");
+    assert_refused(&log, &finish(&other, &mut thief, &asked, &response).await, "wrong_state", "with another cookie");
+    assert_refused(&log, &finish(&other, &mut thief, &own, &response).await, "wrong_request", "with its own state");
 }
