@@ -1,5 +1,5 @@
 //! The links with which a learning platform lets its users play a recording. Unlike a share, they store nothing: they
-//! give what the attendees get, so withholding the recording stops them all.
+//! give what the attendees get, except separate tracks, so withholding the recording stops them all.
 
 use plenary_directory::model::{Meeting, RecordingId, Right, Timestamp};
 use plenary_directory::state::State;

@@ -70,7 +70,9 @@ impl Watcher {
         match self {
             Self::Platform { recording: id, is_host } => {
                 let meeting = state.meeting(recording.meeting).filter(|_| id == recording.id && !awaits_erasure)?;
-                let access = if is_host { RecordingAccess::Tracks } else { state.attendee_access(recording, meeting) };
+                // The link can be forwarded, and a host has released each person's tracks only to those who attended.
+                let published = state.attendee_access(recording, meeting).min(RecordingAccess::Download);
+                let access = if is_host { RecordingAccess::Tracks } else { published };
                 Some(access).filter(|access| *access != RecordingAccess::Hosts)
             }
             Self::Participant(id) => {

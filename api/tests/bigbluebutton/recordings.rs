@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::platform::{Person, Platform, TEACHER, Xml};
 use crate::support::Answer;
-use crate::support::campus::as_admin;
+use crate::support::campus::{as_admin, succeed};
 
 #[tokio::test]
 async fn a_meeting_has_one_recording_with_its_own_id_in_a_format_that_students_see() {
@@ -66,6 +66,19 @@ async fn an_archived_recording_is_unpublished_renamed_protected_and_deleted() {
     assert!(!lms.plays(temporary).await);
     assert_eq!(change("deleteRecordings", "").await.at("messageKey"), "noRecordings");
     assert!(lms.state().platform_meeting(id.parse().unwrap()).unwrap().metadata.is_empty());
+}
+
+#[tokio::test]
+async fn a_playback_link_never_gives_the_separate_tracks() {
+    let lms = Platform::new().await;
+    lms.record_class("").await;
+    let listed = lms.call("getRecordings", "").await;
+    let link = listed.recorded("playback/format/url").split_once("/m/").unwrap().1;
+    let (path, secret) = link.split_once("#share=").unwrap();
+    let path = format!("meeting/{path}");
+    as_admin(lms.world(), "PUT", &format!("{path}/access"), json!({"access": "tracks"})).await;
+    assert_ne!(as_admin(lms.world(), "GET", &path, Value::Null).await["tracks"], json!([]));
+    assert_eq!(succeed(lms.world(), "GET", &path, Some(secret), Value::Null).await["tracks"], json!([]));
 }
 
 #[tokio::test]

@@ -29,6 +29,16 @@ async fn each_lock_denies_its_permission() {
 }
 
 #[tokio::test]
+async fn features_are_disabled_by_the_list_and_by_older_switches() {
+    let lms = Platform::new().await;
+    let older = "breakoutRoomsEnabled=false&learningDashboardEnabled=true&virtualBackgroundsDisabled=true";
+    let meeting = lms.meeting(&lms.create(&format!("disabledFeatures=userReactions,quizzes&{older}")).await);
+    assert!(meeting.denied.contains(&Permission::React) && !meeting.features.breakout_rooms_enabled);
+    let shown = lms.rest(&lms.enter(TEACHER).await, "GET", "platform", Value::Null).await;
+    assert_eq!(shown["unsupported"], json!(["disabledFeatures=quizzes", "disabledFeatures=virtualBackgrounds"]));
+}
+
+#[tokio::test]
 async fn only_hosts_see_their_message_and_the_parameters_that_are_not_in_force() {
     let lms = Platform::new().await;
     let welcome = "%3Cp%3EIn+%3Cb%3E%25%25CONFNAME%25%25%3C/b%3E:%3Cbr+/%3E1+%3C+2+%26+Q%26amp;A%3C/p%3E";
@@ -91,6 +101,22 @@ async fn the_school_policy_overrides_the_platform() {
     assert!(!lms.plays(listed.recorded("playback/format/url")).await);
     lms.call("publishRecordings", &format!("recordID={id}&publish=true")).await;
     assert!(lms.plays(listed.recorded("playback/format/url")).await);
+}
+
+#[tokio::test]
+async fn a_platform_is_told_that_the_policy_keeps_a_published_recording_protected() {
+    let lms = Platform::new().await;
+    let recording = format!("recordID={}", lms.record_class("").await);
+    let unprotect = format!("{recording}&protect=false");
+    lms.call("updateRecordings", &unprotect).await;
+    lms.choose_policy("school").await;
+    lms.call("publishRecordings", &format!("{recording}&publish=true")).await;
+    assert_eq!(lms.refusal("updateRecordings", &unprotect).await, "protectionRequired");
+    lms.call("updateRecordings", &format!("{recording}&meta_name=New")).await;
+    lms.call("updateRecordings", &format!("{recording}&protect=true")).await;
+    // This is how Greenlight unpublishes.
+    lms.call("publishRecordings", &format!("{recording}&publish=false")).await;
+    lms.call("updateRecordings", &unprotect).await;
 }
 
 #[tokio::test]

@@ -40,7 +40,7 @@ const UNSUPPORTED: [&str; 6] = [
 ];
 
 /// The values of `disabledFeatures` that name something which Plenary has, and which a meeting can't turn off.
-const FIXED_FEATURES: [&str; 12] = [
+const FIXED_FEATURES: [&str; 13] = [
     "captions",
     "chatMessageReactions",
     "customVirtualBackgrounds",
@@ -51,8 +51,16 @@ const FIXED_FEATURES: [&str; 12] = [
     "liveTranscription",
     "polls",
     "privateChat",
+    "quizzes",
     "replyChatMessage",
     "virtualBackgrounds",
+];
+
+/// The switches that preceded `disabledFeatures`: the feature, its parameter, and the value that turns it off.
+const OLDER_SWITCHES: [(&str, &str, bool); 3] = [
+    ("breakoutRooms", "breakoutRoomsEnabled", false),
+    ("learningDashboard", "learningDashboardEnabled", false),
+    ("virtualBackgrounds", "virtualBackgroundsDisabled", true),
 ];
 
 pub(super) async fn create(call: &Call, body: Body) -> Result<Xml, Failure> {
@@ -99,7 +107,7 @@ fn opening(call: &Call) -> Result<Opening, Failure> {
     let mut opening = Opening { meeting, settings, metadata: call.metadata()?, documents: Vec::new() };
     apply_locks(call, &mut opening)?;
     apply_recording(call, &mut opening)?;
-    disable_features(call, &mut opening);
+    disable_features(call, &mut opening)?;
     Ok(opening)
 }
 
@@ -170,8 +178,13 @@ fn apply_recording(call: &Call, Opening { meeting, settings, .. }: &mut Opening)
     Ok(())
 }
 
-fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening) {
-    let is_off = |name: &str| call.items("disabledFeatures").any(|one| one == name);
+fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> Result<(), Failure> {
+    let mut disabled: Vec<&str> = call.items("disabledFeatures").collect();
+    for (feature, name, off) in OLDER_SWITCHES {
+        disabled.extend((call.flag(name)? == Some(off)).then_some(feature));
+    }
+    let is_off = |name: &str| disabled.contains(&name);
+    meeting.denied.extend((is_off("reactions") || is_off("userReactions")).then_some(Permission::React));
     let features = &mut meeting.features;
     features.breakout_rooms_enabled &= !is_off("breakoutRooms");
     features.chat_enabled &= !is_off("chat");
@@ -183,6 +196,7 @@ fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening
     }
     let fixed = FIXED_FEATURES.into_iter().filter(|name| is_off(name));
     settings.unsupported.extend(fixed.map(|name| format!("disabledFeatures={name}")));
+    Ok(())
 }
 
 /// The text of the HTML in a message. Clients show the result as text, so this need not be a sanitiser.

@@ -53,8 +53,7 @@ impl<'s> Listed<'s> {
     fn xml(&self, call: &Call) -> Xml {
         let Self { recording, meeting, origin, state } = self;
         // Platforms ask for a new link each time a protected recording is played, and otherwise store the first.
-        let is_protected = origin.is_protected
-            || !call.state.has_right(&origin.tenant, Some(&origin.application), Right::SharePublicly);
+        let is_protected = origin.is_protected || !allows_permanent_links(call);
         let playback = if is_protected { Playback::Temporary } else { Playback::Permanent };
         // Moodle shows students only some types, and Canvas only formats with a length.
         let format = Xml::default()
@@ -77,6 +76,10 @@ impl<'s> Listed<'s> {
             .metadata(&origin.metadata)
             .list("playback", "format", [format])
     }
+}
+
+fn allows_permanent_links(Call { state, integration, .. }: &Call) -> bool {
+    state.has_right(&integration.key.tenant, Some(&integration.key.user), Right::SharePublicly)
 }
 
 pub(super) async fn list(call: Call) -> Result<Xml, Failure> {
@@ -131,7 +134,14 @@ pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {
 
 pub(super) async fn update(call: &Call) -> Result<Xml, Failure> {
     let (metadata, is_protected) = (call.metadata()?, call.flag("protect")?);
-    for Listed { recording: &Recording { meeting, .. }, .. } in named(call)? {
+    let recordings = named(call)?;
+    // Greenlight would go on showing a stored link that expires. It also sends `protect=false` after unpublishing.
+    let asks_for_permanent = is_protected == Some(false) && recordings.iter().any(|one| one.state == "published");
+    if asks_for_permanent && !allows_permanent_links(call) {
+        let message = "your organisation's policy forbids permanent links to recordings: keep this one protected";
+        return Err(Failure::new("protectionRequired", message));
+    }
+    for Listed { recording: &Recording { meeting, .. }, .. } in recordings {
         let command = PlatformCommand::UpdateRecording { meeting, metadata: metadata.clone(), is_protected };
         call.propose(meeting, Command::Platform(command)).await?;
     }
