@@ -52,7 +52,7 @@ import { withRetries } from './rest/retry';
 import type { MeetingData, Untyped } from './rest/routes';
 import type { UploadOptions } from './rest/upload';
 
-const VERSION = '0.5.0';
+const VERSION = '0.6.0';
 
 export class Meeting extends Emitter<MeetingEvents> {
   readonly id: string;
