@@ -19,17 +19,22 @@ if TYPE_CHECKING:
 FAR_FUTURE = "3000-01-01T00:00:00Z"
 
 
-def create_meeting(node: Node, name: str, **fields: object) -> tuple[str, str]:
-    """Returns the id and the path of a new meeting of Ada."""
-    meeting = call(node, "ada", "POST", "/api/meeting", meeting_name=name, **fields)["id"]
+def create_meeting(node: Node, name: str, creator: str = "ada", **fields: object) -> tuple[str, str]:
+    """Returns the id and the path of a new meeting."""
+    meeting = call(node, creator, "POST", "/api/meeting", meeting_name=name, **fields)["id"]
     return meeting, f"/api/meeting/{meeting}"
+
+
+def stay(node: Node, meeting: str, user: str, calls: contextlib.ExitStack) -> socket.socket:
+    """Joins a meeting, and keeps the connection until `calls` is closed."""
+    joined = call(node, user, "POST", f"/api/meeting/{meeting}/join", participant_name=user.partition("@")[0].title())
+    return calls.enter_context(node.connect(joined["access_token"], meeting))
 
 
 @contextlib.contextmanager
 def attending(node: Node, meeting: str, user: str) -> Iterator[socket.socket]:
-    joined = call(node, user, "POST", f"/api/meeting/{meeting}/join", participant_name=user.title())
-    with node.connect(joined["access_token"], meeting) as ws:
-        yield ws
+    with contextlib.ExitStack() as calls:
+        yield stay(node, meeting, user, calls)
         call(node, user, "POST", f"/api/meeting/{meeting}/leave")
 
 
@@ -59,7 +64,8 @@ def policy(node: Node) -> Iterator[Request]:
         "idle_minutes": 90,
     }
     call(node, "root@hill", "PUT", "/api/policy", **rules)
-    yield from gets("root@hill", "/api/policy")
+    # Release 0.5.0 returns the policy with rights that were not sent, which is no promise. So this asks for its effect.
+    yield from gets("pia@hill", "/api/me")
 
 
 def series_in_segments(node: Node) -> Iterator[Request]:
@@ -130,22 +136,25 @@ def disabled_user(node: Node) -> Iterator[Request]:
     yield from gets(kept["key"], f"/api/people/{mona['user_id']}/export")
 
 
-def running_stream(node: Node, target: socket.socket) -> Iterator[Request]:
-    """A stream with a watch link, a consent and a target."""
-    meeting, path = create_meeting(node, "Streamed", meeting_type="instant")
-    call(node, "ada", "POST", f"{path}/start")
-    targets = [{"url": f"rtmp://127.0.0.1:{target.getsockname()[1]}/live", "key": "key-of-the-stream"}]
-    with attending(node, meeting, "cyd"):
-        call(node, "ada", "POST", f"{path}/stream/start", targets=targets)
-        call(node, "cyd", "POST", f"{path}/stream/consent", consent=True)
-    link = call(node, "ada", "GET", f"{path}/stream")["link"]["watch_url"]
-    yield from gets("ada", f"{path}/stream")
+def running_stream(node: Node, port: int, calls: contextlib.ExitStack) -> Iterator[Request]:
+    """A stream with a watch link, a consent and a target.
+
+    Cyd stays, because the stream of an empty meeting stops after 15 minutes. No request may list this meeting,
+    since her connection does not outlast a restart.
+    """
+    ada = partial(call, node, "ada@bay")
+    meeting, path = create_meeting(node, "Streamed", "ada@bay", meeting_type="instant")
+    ada("POST", f"{path}/start")
+    stay(node, meeting, "cyd@bay", calls)
+    ada("POST", f"{path}/stream/start", targets=[{"url": f"rtmp://127.0.0.1:{port}/live", "key": "key-of-the-stream"}])
+    call(node, "cyd@bay", "POST", f"{path}/stream/consent", consent=True)
+    link = ada("GET", f"{path}/stream")["link"]["watch_url"]
+    yield from gets("ada@bay", f"{path}/stream")
     yield from gets("", f"{urlsplit(link).path}/status.json")
 
 
-def store_organisation(node: Node, workshop: str, target: socket.socket) -> list[Request]:
-    """`target` is a bound socket that refuses the connections of the stream."""
+def store_organisation(node: Node, workshop: str) -> list[Request]:
     requests = list(recording_access(node, workshop))
     for store in (policy, series_in_segments, reopened_meeting, disabled_user):
         requests += store(node)
-    return [*requests, *running_stream(node, target)]
+    return requests

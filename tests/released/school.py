@@ -10,14 +10,17 @@ import base64
 import hmac
 import json
 from collections.abc import Iterator
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 if TYPE_CHECKING:
     from visit import Node
 
 Request = tuple[str, str, str, dict[str, Any] | None]
 
-USERS = ("ada", "cyd", "pia", "root", "root@hill")
+USERS = (
+    *("ada", "cyd", "pia", "root", "root@hill", "pia@hill", "root@cape", "stu@cape", "root@dale"),
+    *(f"{name}@bay" for name in ("ada", "bob", "dan", "hal", "new", "root")),
+)
 PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg=="
 YEAR_3000 = 32_503_680_000
 WEEKLY = {
@@ -26,6 +29,15 @@ WEEKLY = {
     "meeting_end_time": "2077-02-01T08:45:00Z",
     "recurrence": {"rrule": "FREQ=WEEKLY", "timezone": "Europe/Berlin"},
 }
+
+
+class Refused(NamedTuple):
+    """A request that must fail, always with the same error code."""
+
+    credential: str
+    method: str
+    path: str
+    body: dict[str, Any] | None = None
 
 
 def call(node: Node, user: str, method: str, path: str, **body: Any) -> Any:
@@ -110,17 +122,21 @@ def calendar_feed(node: Node) -> Iterator[Request]:
     yield from gets("", path_of(call(node, "finn", "POST", "/api/me/calendar")["url"]))
 
 
-def livekit_token(node: Node) -> str:
-    """Creates a key, and signs a token for the room `lobby` with it."""
+def sign(claims: dict[str, Any], secret: str) -> str:
+    """A JWT with HS256."""
 
     def encode(data: bytes) -> str:
         return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
+    signed = ".".join(encode(json.dumps(part).encode()) for part in ({"alg": "HS256", "typ": "JWT"}, claims))
+    return f"{signed}.{encode(hmac.digest(secret.encode(), signed.encode(), 'sha256'))}"
+
+
+def livekit_token(node: Node) -> str:
+    """Creates a key, and signs a token for the room `lobby` with it."""
     key = call(node, "root", "POST", "/api/livekit/keys", name="Tutor")
     grants = {"room": "lobby", "roomCreate": True, "roomList": True, "roomAdmin": True}
-    parts = {"alg": "HS256", "typ": "JWT"}, {"iss": key["id"], "sub": "lena", "exp": YEAR_3000, "video": grants}
-    signed = ".".join(encode(json.dumps(part).encode()) for part in parts)
-    return f"{signed}.{encode(hmac.digest(key['secret'].encode(), signed.encode(), 'sha256'))}"
+    return sign({"iss": key["id"], "sub": "lena", "exp": YEAR_3000, "video": grants}, key["secret"])
 
 
 def livekit(node: Node) -> Iterator[Request]:

@@ -22,6 +22,7 @@ import socket
 import struct
 import sys
 import tarfile
+import threading
 import time
 import urllib.error
 import urllib.request
@@ -30,25 +31,29 @@ from collections.abc import Iterator
 from datetime import datetime
 from pathlib import Path
 from typing import Any
+from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
 from local_cluster import node as launcher
 from local_cluster.basics import until
 from local_cluster.results import scratch_folder
-from organisation import store_organisation, store_replaced_keys
-from school import USERS, store_school
+from organisation import running_stream, store_organisation, store_replaced_keys
+from platforms import store_platforms
+from school import USERS, Refused, path_of, store_school
+from university import PROVIDER_SETTINGS, store_university
 from workshop import send, store_workshop
 
 CASES = {"one-stopped": (1, signal.SIGTERM), "one-killed": (1, signal.SIGKILL), "three-stopped": (3, signal.SIGTERM), "three-killed": (3, signal.SIGKILL)}
 # The cases of a new release, with the passphrases of their backups.
 NEW_CASES = {"one-stopped": "fünf Wörter schützen hier nichts", "three-killed": ""}
-# Over, Workshop, and the meeting in a personal room.
-ARCHIVED = 3
-# The chat and attendance of Lessons, and all seven kinds of Seminar.
-SEGMENTS = 9
+# Over, Workshop, Webinar, Under another id, and the meetings in a personal room and in a platform's room.
+ARCHIVED = 6
+# The chat and attendance of Lessons and of Course, and all seven kinds of Seminar.
+SEGMENTS = 11
 READY_WITHIN = 60.0
 FILL_SETTINGS = {
     "storage.archive_seconds": 1, "streaming.spare_cpu_percent": 0, "webhooks.private_networks": ["127.0.0.1/32"], **launcher.NO_LOAD_LIMITS,
+    "webhooks.allow_http": True, **PROVIDER_SETTINGS,
 }
 # Without an encoder, a stored stream needs no ffmpeg and connects to no target.
 CHECK_SETTINGS = {"streaming.node_streams": 0}
@@ -79,8 +84,23 @@ VOLATILE = {
 NOT_RECORDED = {"access_token", "token", "advice", "cause", "conclusion", "engagement", "findings", "participant_engagement", "presets", "rating"}
 # Nor does it record the condition of a stream's encoder, in the responses whose paths end like this.
 ENCODER_FIELDS = {"/stream": {"node", "problem", "status"}, "/status.json": {"generation", "state"}}
+# Nor, in BigBlueButton's responses, who is connected, or signed links.
+PLATFORM_FIELDS = {"attendees", "listenerCount", "moderatorCount", "participantCount", "running", "preview", "url"}
 # The node that was asked, and the key of a link to a recording.
 VOLATILE_IN_LINKS = re.compile(r"^http://127\.77\.0\.\d:47100|\?key=.*")
+
+
+def from_xml(element: ElementTree.Element) -> Any:
+    """An element of BigBlueButton's API as JSON. Of children with the same name, only the last is kept."""
+    return {child.tag: from_xml(child) for child in element} if len(element) else element.text
+
+
+def keep_alive(ws: socket.socket) -> None:
+    """Sends pongs until the socket is closed, because a node drops a client that is silent for 40 seconds."""
+    with contextlib.suppress(OSError):
+        while True:
+            time.sleep(10)
+            ws.sendall(b"\x8a\x80" + bytes(4))
 
 
 class Node(launcher.Node):
@@ -108,7 +128,7 @@ class Node(launcher.Node):
         with launcher.DIRECT.open(request, timeout=20) as response:
             return sum(one["memory_bytes"] < one["bytes"] for one in json.load(response)["data"])
 
-    def call(self, method: str, path: str, token: str, body: dict[str, Any] | bytes | None = None, *, refused: bool = False) -> Any:
+    def call(self, method: str, path: str, token: str, body: dict[str, Any] | bytes | None = None, *, refused: bool = False, media_type: str = "text/plain") -> Any:
         headers = {"content-type": "application/json", "plenary-consistency": "linearizable"}
         if token:
             headers["authorization"] = f"Bearer {token}"
@@ -116,13 +136,15 @@ class Node(launcher.Node):
             headers["idempotency-key"] = str(uuid.uuid4())
         data = json.dumps(body).encode() if isinstance(body, dict) else body
         if isinstance(body, bytes):
-            headers["content-type"] = "text/plain"
+            headers["content-type"] = media_type
         request = urllib.request.Request(self.url + path, method=method, data=data, headers=headers)
         try:
             with launcher.DIRECT.open(request, timeout=20) as answer:
                 content = answer.read() or b"null"
                 if answer.headers.get_content_subtype() == "calendar":
                     return sorted(re.findall(r"^(?:UID|SUMMARY|DTSTART|DTEND|RRULE)[^\r]*", content.decode().partition("BEGIN:VEVENT")[2], re.M))
+                if answer.headers.get_content_subtype() == "xml":
+                    return from_xml(ElementTree.fromstring(content))
                 is_json = answer.headers.get_content_subtype().endswith("json") or content == b"null"
                 return json.loads(content) if is_json else {"sha256": hashlib.sha256(content).hexdigest()}
         except urllib.error.HTTPError as error:
@@ -148,6 +170,7 @@ class Node(launcher.Node):
             if not part or b'"error"' in seen:
                 raise SystemExit(f"/ws: {seen.decode(errors='replace')}")
             seen += part
+        threading.Thread(target=keep_alive, args=(ws,), daemon=True).start()
         return ws
 
 
@@ -263,10 +286,16 @@ def api_responses(node: Node, kept: dict[str, Any]) -> dict[str, Any]:
         path = f"/api/meeting/{meetings[-1]}{part}"
         said[f"ada {path}"] = answer = node.call("GET", path, ada)
         for track in answer["data"]["tracks"] if part.startswith("/recordings/") else []:
-            track["content"] = node.call("GET", track["url"].removeprefix(node.url), ada)
+            track["content"] = node.call("GET", path_of(track["url"]), ada)
     for credential, method, path, body in kept.get("requests", []):
         token = node.token(credential) if credential in USERS else credential
         said[f"{method} {path}"] = node.call(method, path, token, body)
+    for credential, method, path, body in kept.get("refusals", []):
+        token = node.token(credential) if credential in USERS else credential
+        response = node.call(method, path, token, body, refused=True)
+        if "code" not in response:
+            raise SystemExit(f"{method} {path} is not refused for {credential}")
+        said[f"{method} {path} for {credential}"] = response["code"]
     return said
 
 
@@ -304,6 +333,8 @@ def missing(old: Any, new: Any, at: str) -> list[str]:
 def recorded(request: str, response: Any) -> Any:
     """The part of a response that later versions must repeat."""
     left_out = NOT_RECORDED.union(*(fields for end, fields in ENCODER_FIELDS.items() if request.endswith(end)))
+    if "/bigbluebutton/" in request:
+        left_out |= PLATFORM_FIELDS
     return json.loads(json.dumps(response), object_hook=lambda one: {key: one[key] for key in one if key not in left_out})
 
 
@@ -313,13 +344,22 @@ def after_restore(kept: dict[str, Any]) -> dict[str, Any]:
     return kept | {"answers": kept["answers"] | stopped}
 
 
-def fill_case(nodes: list[Node], target: socket.socket) -> dict[str, Any]:
+def fill_case(nodes: list[Node], port: int, calls: contextlib.ExitStack) -> dict[str, Any]:
+    """`port` is a local one that refuses connections. People stay in some meetings until `calls` is closed."""
     bootstrap(nodes, FILL_SETTINGS)
     requests = store_replaced_keys(nodes)
-    first, meetings = nodes[0], store(nodes)
-    workshop, content = store_workshop(nodes[-1])
-    requests += store_school(nodes[-1], workshop) + store_organisation(nodes[-1], workshop, target)
-    kept = {"meetings": [*meetings, workshop], "content": content, "requests": requests}
+    first, last, meetings = nodes[0], nodes[-1], store(nodes)
+    workshop, content = store_workshop(last)
+    requests += store_school(last, workshop) + store_organisation(last, workshop)
+    requests += store_platforms(last, port, calls) + store_university(last, calls)
+    # This comes last, because the encoder takes much CPU time.
+    requests += running_stream(last, port, calls)
+    kept = {"meetings": [*meetings, workshop], "content": content, "settings": PROVIDER_SETTINGS}
+    kept["requests"] = [one for one in requests if not isinstance(one, Refused)]
+    kept["refusals"] = [one for one in requests if isinstance(one, Refused)]
+    if len({one[1:3] for one in kept["requests"]}) < len(kept["requests"]):
+        raise SystemExit("two requests have the same method and path, so only one response would be recorded")
+    until("the archives are rewritten", lambda: all(metric(node, "history_pending_erasures") == 0 for node in nodes), READY_WITHIN)
     until("the past meetings are archived", lambda: all(metric(node, "meetings_archived") == ARCHIVED for node in nodes), READY_WITHIN)
     until("the series are in segments", lambda: all(metric(node, "history_segments") == SEGMENTS for node in nodes), READY_WITHIN)
     return kept | {"answers": {request: recorded(request, response) for request, response in api_responses(first, kept).items()}}
@@ -330,9 +370,9 @@ def fill(binary: Path, folder: Path) -> None:
     kept = {}
     for case, passphrase in NEW_CASES.items():
         count, how = CASES[case]
-        with scratch_folder(f"released/{folder.name}/{case}") as scratch, socket.socket() as target, cluster(binary, scratch, count) as nodes:
+        with scratch_folder(f"released/{folder.name}/{case}") as scratch, socket.socket() as target, contextlib.ExitStack() as calls, cluster(binary, scratch, count) as nodes:
             target.bind(("127.0.0.1", 0))
-            kept[case] = {"backup_passphrase": passphrase, **fill_case(nodes, target)}
+            kept[case] = {"backup_passphrase": passphrase, **fill_case(nodes, target.getsockname()[1], calls)}
             nodes[0].command("backup", *backup_arguments(scratch, passphrase))
             for node in nodes:
                 node.stop(how)
@@ -347,7 +387,7 @@ def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
     """Starts the nodes, and fails unless each gives the recorded responses."""
     began, lines = time.monotonic(), []
     for node in nodes:
-        node.settings = CHECK_SETTINGS
+        node.settings = CHECK_SETTINGS | kept.get("settings", {})
         node.start()
     for node in nodes:
         node.until_ready()
