@@ -15,7 +15,7 @@ use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::model::{Author, MeetingId, StoredObject, Timestamp};
-use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, ContentKind, Need, Rejection, State};
+use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, Need, Rejection, SegmentKind, State};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
@@ -109,7 +109,7 @@ impl Archives {
         Ok(())
     }
 
-    async fn seal_segment(&self, meeting: MeetingId, kind: ContentKind) -> Result<(), SealError> {
+    async fn seal_segment(&self, meeting: MeetingId, kind: SegmentKind) -> Result<(), SealError> {
         let state = self.directory.read_local();
         if state.check_restore(meeting, Need::All(kind)).is_ok() {
             // If this fails, the new content gets a segment of its own.
@@ -204,7 +204,7 @@ impl Archives {
         &self,
         mut state: Arc<State>,
         meeting: MeetingId,
-        kinds: &[ContentKind],
+        kinds: &[SegmentKind],
     ) -> Result<Found, ProposeError> {
         for _ in 0..ATTEMPTS {
             let archives = state.archives_with(meeting, kinds);

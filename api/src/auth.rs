@@ -37,7 +37,6 @@ mod token;
 pub mod turn;
 mod user;
 mod user_rules;
-pub(crate) mod viewer;
 
 pub use audit::operator;
 pub use code::CodeKey;

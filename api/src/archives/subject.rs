@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::{Content, ContentKind, State};
+use plenary_directory::state::{Content, SegmentKind, State};
 
 tokio::task_local! {
     static SUBJECT: Mutex<Subject>;
@@ -20,7 +20,7 @@ impl Found {
     pub(super) fn view(&self, meeting: MeetingId) -> Arc<State> {
         match &self.content {
             Some(content) if self.state.archive(meeting).is_some() => self.state.with_content(content),
-            Some(content) => self.state.with_segments(meeting, content),
+            Some(content) => self.state.with_segments(content),
             None => Arc::clone(&self.state),
         }
     }
@@ -28,7 +28,7 @@ impl Found {
 
 pub(super) struct Subject {
     meeting: MeetingId,
-    kinds: Vec<ContentKind>,
+    kinds: Vec<SegmentKind>,
     /// The newest state for which the task has all content.
     found: Found,
     /// The view of `found`.
@@ -36,7 +36,7 @@ pub(super) struct Subject {
 }
 
 impl Subject {
-    pub(super) fn new(meeting: MeetingId, kinds: Vec<ContentKind>, found: Found) -> Self {
+    pub(super) fn new(meeting: MeetingId, kinds: Vec<SegmentKind>, found: Found) -> Self {
         Self { meeting, kinds, view: found.view(meeting), found }
     }
 
@@ -55,7 +55,7 @@ impl Subject {
     }
 
     /// The current task's meeting and kinds of content, unless it has loaded what is archived in this state.
-    pub(super) fn to_reload(state: &State) -> Option<(MeetingId, Vec<ContentKind>)> {
+    pub(super) fn to_reload(state: &State) -> Option<(MeetingId, Vec<SegmentKind>)> {
         let outdated = |subject: &Mutex<Self>| {
             let subject = subject.lock();
             (!subject.has_same_archives(state)).then(|| (subject.meeting, subject.kinds.clone()))

@@ -117,13 +117,6 @@ impl Watcher {
     }
 }
 
-/// The recordings whose captions attendees can't read. While an occurrence lasts, they still follow it by its captions.
-pub(crate) fn withheld_transcripts(state: &State, meeting: MeetingId) -> Vec<&Recording> {
-    let Some(record) = state.meeting(meeting) else { return Vec::new() };
-    let is_over = |one: &Recording| record.ended_at.is_some() || record.started_at.is_none_or(|at| one.started_at < at);
-    state.recordings(meeting).filter(|one| state.is_withheld(one, record) && is_over(one)).collect()
-}
-
 /// Looks up a participant, unless a host has removed them or they still need to be admitted.
 fn member(state: &State, meeting: MeetingId, id: ParticipantId) -> Option<&Participant> {
     let record = state.participant(meeting, id)?;

@@ -30,21 +30,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use budget::{Budget, Owner};
+pub(crate) use client::{OPEN_MAX, OpenWhiteboards};
+pub use exchange::MissedDrawing;
+pub(crate) use live::DrawError;
+use live::LiveWhiteboard;
 use parking_lot::Mutex;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, ParticipantId, WhiteboardId};
-use plenary_directory::state::{ContentKind, Need, State};
+use plenary_directory::state::{Need, SegmentKind, State};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
 use crate::archives::Archives;
 use crate::limits::background::Background;
 use crate::room_bus::{Element, NoticeContent, RoomBus, RoomNotice};
-use budget::{Budget, Owner};
-pub(crate) use client::{OPEN_MAX, OpenWhiteboards};
-pub use exchange::MissedDrawing;
-pub(crate) use live::DrawError;
-use live::LiveWhiteboard;
 
 /// Whiteboards up to this compressed size are loaded inline, which takes at most a few milliseconds. Larger ones are
 /// queued for a background thread.
@@ -149,7 +149,7 @@ impl Whiteboards {
         meeting: MeetingId,
         id: WhiteboardId,
     ) -> Result<Held, OpenError> {
-        directory.restore_for(meeting, Need::All(ContentKind::Drawing(id))).await.map_err(OpenError::Archived)?;
+        directory.restore_for(meeting, Need::All(SegmentKind::Drawing(id))).await.map_err(OpenError::Archived)?;
         let mut state = directory.read_local();
         if state.whiteboard(meeting, id).is_none() {
             // Retry with a linearizable read, because another node may have just created the whiteboard.

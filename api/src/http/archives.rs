@@ -6,8 +6,8 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::ContentKind::{Attendance, Captions, Chat, Drawing, Polls, Quality, Questions};
-use plenary_directory::state::Need;
+use plenary_directory::state::SegmentKind::{Attendance, Captions, Chat, Drawing, Polls, Quality, Questions};
+use plenary_directory::state::{ContentKind, Need};
 
 use super::caller::MeetingPath;
 use super::fields::Fields;
@@ -16,6 +16,10 @@ use super::query::{Parameters, parameters};
 use crate::app::App;
 use crate::archives::IfUnreadable;
 use crate::input::id;
+
+/// What analytics count.
+const ANALYSED: &[ContentKind] =
+    &[ContentKind::Chat, ContentKind::Polls, ContentKind::Questions, ContentKind::Attendance, ContentKind::Quality];
 
 /// The middleware for routes whose first parameter may be a meeting id.
 pub(crate) async fn include_meeting(State(app): State<App>, request: Request, next: Next) -> Response {
@@ -44,10 +48,10 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
     let path: Vec<&str> = rest.split('/').skip(1).collect();
     let time = |name| parameter(query, |fields| fields.range_start(name));
     let need = match path[..] {
-        ["chat", "{message_id}", ..] => id(item).map(Need::Message),
-        ["files", "{file_id}", ..] => id(item).map(Need::File),
-        ["polls", "{poll_id}", ..] => id(item).map(Need::Poll),
-        ["questions", "{question_id}", ..] => id(item).map(Need::Question),
+        ["chat", "{message_id}", ..] => id(item).map(Need::message),
+        ["files", "{file_id}", ..] => id(item).map(Need::file),
+        ["polls", "{poll_id}", ..] => id(item).map(Need::poll),
+        ["questions", "{question_id}", ..] => id(item).map(Need::question),
         // Slides are files, which stay in memory with their whiteboard.
         ["whiteboards", "{whiteboard_id}", "slides", ..] => None,
         ["whiteboards", "{whiteboard_id}", ..] => id(item).map(|whiteboard| Need::All(Drawing(whiteboard))),
@@ -55,20 +59,20 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["recordings", "{recording_id}", "share" | "access" | "thumbnail"] => None,
         ["recordings", "{recording_id}", "files", _] => match file.rsplit_once('.') {
             Some((name, "svg" | "excalidraw")) => id(name).map(|whiteboard| Need::All(Drawing(whiteboard))),
-            Some((_, "txt" | "json" | "vtt")) => id(item).map(Need::Recorded),
+            Some((_, "txt" | "json" | "vtt")) => id(item).map(|recording| Need::Recorded(recording, None)),
             // Media and timelines have objects of their own.
             _ => None,
         },
-        ["recordings", "{recording_id}", ..] => id(item).map(Need::Recorded),
+        ["recordings", "{recording_id}", ..] => id(item).map(|recording| Need::Recorded(recording, None)),
         // Other writes read no old content. If their command changes some, it restores that itself.
         _ if !parts.method.is_safe() => None,
         ["chat" | "files", ..] => Some(Need::All(Chat)),
         ["captions"] => Some(Need::All(Captions)),
         ["polls", ..] => Some(Need::All(Polls)),
         ["questions", ..] => Some(Need::All(Questions)),
-        ["whiteboards"] => time("from").map(|_| Need::Drawings),
+        ["whiteboards"] => time("from").map(|_| Need::Kinds(&[ContentKind::Whiteboards])),
         ["attendance" | "held-occurrences", ..] => Some(Need::All(Attendance)),
-        ["analytics"] => Some(Need::Activity),
+        ["analytics"] => Some(Need::Kinds(ANALYSED)),
         [.., "quality"] if !is_live || time("since").is_some() => Some(Need::All(Quality)),
         _ => None,
     };

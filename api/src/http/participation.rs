@@ -11,7 +11,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::directory::Written;
 use plenary_directory::model::{Meeting, MeetingId, Participant, Timestamp};
-use plenary_directory::state::{Command, Denial, Periods, Rejection, Standing, State};
+use plenary_directory::state::{Command, Denial, Periods, Rejection, Standing, State, Viewer};
 
 use super::access::{check_permission, find_state, guard, is_earlier};
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
@@ -21,7 +21,6 @@ use super::{application, rejoin_token};
 use crate::app::App;
 use crate::auth::audit::Actor;
 use crate::auth::recordings::Watcher;
-use crate::auth::viewer::Viewer;
 use crate::auth::{Action, Grant, Rejoin, User, allows_room_token};
 use crate::client_address::ClientAddress;
 

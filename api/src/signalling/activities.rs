@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{PollId, QuestionId};
-use plenary_directory::state::{Ballot, State};
+use plenary_directory::state::{Ballot, State, Viewer};
 use plenary_protocol::{PollList, Push, QuestionList};
 
-use crate::auth::viewer::Viewer;
 use crate::features::polls::view::{changed_polls, latest_polls};
 use crate::features::questions::view::{changed_questions, latest_questions};
 

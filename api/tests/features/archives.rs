@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 
 use axum::http::StatusCode;
 use plenary_directory::directory::Directory as _;
-use plenary_directory::state::ContentKind;
+use plenary_directory::state::SegmentKind;
 use serde_json::{Value, json};
 
 use crate::support::World;
@@ -50,7 +50,7 @@ async fn get(world: &World, user: &str, path: &str) -> Value {
 }
 
 fn is_archived(world: &World, id: &str) -> bool {
-    world.directory.read_local().has_archived(id.parse().expect("a meeting id"), ContentKind::Chat)
+    world.directory.read_local().has_archived(id.parse().expect("a meeting id"), SegmentKind::Chat)
 }
 
 #[tokio::test]

@@ -11,6 +11,7 @@ mod apply;
 mod archives;
 mod batch;
 mod command;
+mod content;
 mod deduplication;
 mod difference;
 mod due;
@@ -41,20 +42,29 @@ pub use access::actions::{Action, allows, allows_room_token};
 pub use access::decisions::Denial;
 pub use access::{Place, Principal, Standing};
 pub use archives::content::Content;
+use archives::deferred::Deferred;
 pub use archives::participation::Participation;
+use archives::segments::Segment;
+use archives::segments::erasure::SegmentErasure;
+pub use archives::segments::is_archive_file;
 pub use archives::segments::needs::Need;
-pub use archives::segments::{ContentKind, is_archive_file};
 pub use archives::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject};
 pub use batch::{BATCH_MAX, Batch, BatchedCommand};
 pub use command::Command;
 pub use command::applied::Applied;
 pub use command::metadata::Properties;
 pub use command::proposal::{Proposal, ProposalId};
+pub use content::audience::{Readable, Viewer};
+pub use content::holds::{Coverage, Recorded};
+pub use content::kinds::{ContentKind, SegmentKind};
+use content::tables::{OtherKey as _, declarations_of};
 pub use deduplication::Outcome;
+use deduplication::{OUTCOMES_CAP, Proposer};
 pub use difference::{MeetingCursor, RecordingCursor, Topic, VacancyCursor};
 pub use due::DueCommands;
 pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
+use feature::{FeatureCommand, Growth, Hooks};
 pub use features::FeatureRejection;
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
 pub use features::accounts::makers::Secret;
@@ -62,7 +72,10 @@ pub use features::accounts::rejection::AccountRejection;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
 pub use features::agenda::{AgendaCommand, HIDDEN_MEETINGS_MAX};
 pub use features::analytics::engagement::{Attendance, can_contribute, engagement_level};
+use features::analytics::screen_sharing::SharingTime;
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
+use features::attendance::{Return, StoredOccurrence};
+use features::audit::SubjectLink;
 pub use features::branding::LOGO_BYTES_MAX;
 pub use features::breakouts::rejection::BreakoutRejection;
 pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch};
@@ -110,13 +123,14 @@ pub use features::policies::rejection::PolicyRejection;
 pub use features::polls::rejection::PollRejection;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
 pub use features::privacy::erasure::PersonIdentity;
-pub use features::privacy::holds::{Coverage, Recorded};
 pub use features::profiles::ended_sessions::UserSession;
 pub use features::profiles::sign_outs::SIGN_OUT_LIFETIME;
 pub use features::profiles::{ProfileCommand, ProfilePatch};
 pub use features::quality::{QUALITY_BATCH_MAX, QualityReport, append_period};
 pub use features::questions::rejection::QuestionRejection;
 pub use features::questions::{QUESTIONS_CAP, QuestionCommand};
+use features::quotas::StoredQuota;
+use features::quotas::ledger::Ledger;
 pub use features::quotas::peaks::UsagePeaks;
 pub use features::quotas::{MemoryPressure, Quota, QuotaCommand, QuotaSetting, Usage};
 pub use features::reactions::{REACTING_MAX, REACTION_BYTES_MAX, REACTIONS_MAX, Reaction};
@@ -143,10 +157,13 @@ pub use features::whiteboards::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX,
     WhiteboardCommand, WhiteboardSize,
 };
+use idempotency::CompletedRequest;
 pub use idempotency::REQUESTS_CAP;
+use index::Index;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use pending_resume::PendingResume;
 pub use rejection::Rejection;
+use tables::Table;
 pub use tables::digest::Digest;
 pub use tables::rows::{Change, Row, RowError, examples_of_tables};
 
@@ -157,19 +174,6 @@ use crate::model::{
     QualityPeriod, Question, QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, SharedSettings,
     StoredObject, SubjectId, TenantId, Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
-use archives::deferred::Deferred;
-use archives::segments::Segment;
-use archives::segments::erasure::SegmentErasure;
-use deduplication::{OUTCOMES_CAP, Proposer};
-use feature::{FeatureCommand, Growth, Hooks};
-use features::analytics::screen_sharing::SharingTime;
-use features::attendance::{Return, StoredOccurrence};
-use features::audit::SubjectLink;
-use features::quotas::StoredQuota;
-use features::quotas::ledger::Ledger;
-use idempotency::CompletedRequest;
-use index::Index;
-use tables::Table;
 
 /// Declares the tables of [`State`], as `number: name: type => fate`.
 ///
@@ -182,7 +186,7 @@ use tables::Table;
 /// - `deleted_with(table)`: the method of the other table removes them.
 /// - `deleted_last`: only for the meeting's own record, which the methods still need.
 ///
-/// A table with content of meetings is also listed in `archived_tables!` below, so that its rows leave memory.
+/// A table with rows of meetings must also be declared in `content::kinds`.
 macro_rules! for_each_table {
     ($each:ident) => {
         $each! {
@@ -413,12 +417,29 @@ macro_rules! define_state {
             ledger: Ledger,
         }
 
+        $(const _: () = assert!(
+            declarations_of(stringify!($table)) == (<$type>::HAS_MEETING_KEY || !is_kept!($fate)) as usize,
+            concat!(
+                "`", stringify!($table), "` must be declared once if it has rows of meetings, and else not at all: ",
+                "in the `tables!` of a kind of content, or in `other_tables!`",
+            ),
+        );)+
+
         impl State {
             /// Deletes the rows that belong to a meeting, in the order of the table numbers.
             fn delete_rows_of(&mut self, meeting: MeetingId) {
                 $(apply_fate!(self.$table, meeting, $fate $(($($argument),+))?);)+
             }
         }
+    };
+}
+
+macro_rules! is_kept {
+    (kept) => {
+        true
+    };
+    ($fate:ident) => {
+        false
     };
 }
 
@@ -431,17 +452,6 @@ macro_rules! apply_fate {
 }
 
 for_each_table!(define_state);
-
-archives::content::archived_tables! {
-    by_meeting: meetings, participants, chat, shared, chat_reactions, chat_reactors, polls, questions, files, whiteboards,
-        breakouts, breakout_visits, recorded_parts, recording_erasures, consents, captions, live_captions, absences,
-        missing_parts, proofs_of_consent, occurrences, attendees, returns, later_invitations,
-        quality, node_moves, stream_consents;
-    by_parent: votes of polls, question_votes of questions, whiteboard_elements of whiteboards;
-    indexes: references, messages, message_ids, chat_changes, private_messages, room_messages, closing_breakouts, tallies,
-        question_votes, storage, recorded_storage, unsent_files, whiteboard_sizes, drawn, shares, captions, may_unmute,
-        blocked, departed, hands, successions, spotlights;
-}
 
 /// Statistics since the cluster was created. They include deleted records.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

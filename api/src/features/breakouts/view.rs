@@ -3,12 +3,10 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{Breakouts, ParticipantId, ParticipantStatus, RoomId, Timestamp};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Viewer};
 use plenary_protocol::{BreakoutRoomInfo, BreakoutRooms};
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::auth::viewer::Viewer;
 
 /// The breakout rooms of a meeting, and their settings.
 #[derive(Debug, Serialize, JsonSchema)]

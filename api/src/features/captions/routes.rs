@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/captions`: reading, writing and deleting captions.
 
 use plenary_directory::model::{Caption, CaptionSource, ParticipantId, Permission, RoomId, Timestamp};
-use plenary_directory::state::{CAPTIONS_AT_ONCE, CaptionCommand, CaptionWriter, Command, Recorded as _, State, Stay};
+use plenary_directory::state::{CAPTIONS_AT_ONCE, CaptionCommand, CaptionWriter, Command, Readable, State};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -10,7 +10,6 @@ use super::view::{
     with_ids,
 };
 use crate::auth::Action;
-use crate::auth::recordings::withheld_transcripts;
 use crate::http::body::JsonObject;
 use crate::http::caller::ParticipantPath;
 use crate::http::endpoint::{Access, Endpoint};
@@ -73,14 +72,13 @@ async fn list(
 ) -> Result<Streamed<Paged<CaptionList>>, Problem> {
     let (words, time, page) = parameters(query, |fields| Some(read_search(fields)))?;
     let state = request.check_read(consistency, Action::ViewRecordings).await?;
-    let (is_host, me) = (request.viewer(&state).is_host, request.participant(&state));
-    let stays = me.map(|me| state.stays_of(me)).unwrap_or_default();
+    let viewer = request.viewer(&state);
     let (revision, meeting, is_search) = (state.revision(), request.id, !words.is_empty());
     let write = move || {
-        let withheld = withheld_transcripts(&state, meeting);
-        let may_read = |one: &Caption| has_heard(&stays, one) && !withheld.iter().any(|kept| one.belongs_to(kept));
-        let readable = with_ids(state.captions(meeting)).filter(|(_, one)| is_host || may_read(one));
-        let readable = in_spoken_order(readable);
+        let readable = {
+            let sees = Caption::filter(&state, &viewer);
+            in_spoken_order(with_ids(state.captions(meeting)).filter(|(_, one)| sees(one)))
+        };
         let first = page.after().map_or(0, |after| index_after(&readable, *after));
         let found = readable
             .into_iter()
@@ -105,11 +103,6 @@ async fn list(
 fn index_after(captions: &[(CaptionId, &Caption)], after: CaptionId) -> usize {
     let next = captions.iter().position(|(id, _)| *id == after).map(|index| index + 1);
     next.or_else(|| captions.iter().position(|(id, _)| *id > after)).unwrap_or(captions.len())
-}
-
-/// Whether one of the participant's `stays` overlaps the caption, so that they were in the room to hear it.
-fn has_heard(stays: &[Stay], caption: &Caption) -> bool {
-    stays.iter().any(|stay| stay.overlaps(caption.room, caption.start, Some(caption.end)))
 }
 
 /// Deletes the captions of the meeting, or of one participant.

@@ -8,12 +8,11 @@ use std::sync::Arc;
 use axum::Json;
 use plenary_calendar::zone::Zone;
 use plenary_directory::model::{ChatReader, DuplicateNames, MeetingId, Message, ParticipantId, Recording};
-use plenary_directory::state::State;
+use plenary_directory::state::{Readable, State, Viewer};
 
 use super::fields::{RoomChoice, read_room};
 use super::view::{ChatExport, MessageView};
 use crate::auth::Action;
-use crate::auth::viewer::{ChatTimes, Viewer};
 use crate::http::fields::Fields;
 use crate::http::file;
 use crate::http::participation::ParticipantRequest;
@@ -59,7 +58,7 @@ pub(crate) struct Chat {
     state: Arc<State>,
     meeting: MeetingId,
     reader: ChatReader,
-    readable: ChatTimes,
+    viewer: Viewer,
     /// Only messages sent within this range.
     time: TimeRange,
     /// See [`Recording::marks_guests`].
@@ -82,9 +81,9 @@ pub(crate) async fn export(
     let Options { format, dialect, room, time } = parameters(query, read_options)?;
     let timezone = dialect.timezone.unwrap_or(Zone::UTC);
     let state = request.check_read(consistency, Action::UseChat).await?;
-    let (reader, readable) = (request.chat_reader(&state, room)?, request.viewer(&state).chat(&state));
+    let (reader, viewer) = (request.chat_reader(&state, room)?, request.viewer(&state));
     let revision = state.revision();
-    let chat = Chat { state, meeting: request.id, reader, readable, time, marks_guests: true };
+    let chat = Chat { state, meeting: request.id, reader, viewer, time, marks_guests: true };
     let write = move || match format {
         Format::Text => chat.text(timezone, Vec::new()),
         Format::Csv => chat.csv(Dialect { timezone: Some(timezone), ..dialect }),
@@ -105,14 +104,13 @@ impl Chat {
         let reader = ChatReader { participant: None, room: recording.room };
         let time = TimeRange { from: Some(recording.started_at), to: recording.ended_at };
         let marks_guests = recording.marks_guests;
-        Self { readable: viewer.chat(&state), state, meeting: recording.meeting, reader, time, marks_guests }
+        Self { viewer, state, meeting: recording.meeting, reader, time, marks_guests }
     }
 
     fn messages(&self) -> impl Iterator<Item = (u64, &Message)> {
         let is_wanted = |message: &Message| message.is_visible_to(self.reader) && self.time.contains(message.sent_at);
-        self.state
-            .messages(self.meeting)
-            .filter(move |(_, message)| is_wanted(message) && self.readable.include(message))
+        let sees = Message::filter(&self.state, &self.viewer);
+        self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message) && sees(message))
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/chat`: the chat messages of a meeting.
 
 use plenary_directory::model::{ChatReader, FileId, Message, MessageId, Participant, ParticipantId};
-use plenary_directory::state::{ChatRejection, Command, ContentKind, FileRejection, State};
+use plenary_directory::state::{ChatRejection, Command, FileRejection, Readable, SegmentKind, State};
 use uuid::Uuid;
 
 use super::fields::{
@@ -79,8 +79,9 @@ async fn list(
     let page = parameters(query, read_page)?;
     let state = request.check_read(consistency, Action::UseChat).await?;
     let (id, reader) = (request.id, request.chat_reader(&state, page.room)?);
-    let (me, times) = (reader.participant, request.viewer(&state).chat(&state));
-    let is_readable = |message: &Message| message.is_visible_to(reader) && times.include(message);
+    let (me, viewer) = (reader.participant, request.viewer(&state));
+    let sees = Message::filter(&state, &viewer);
+    let is_readable = |message: &Message| message.is_visible_to(reader) && sees(message);
     let end = page.before.map_or(u64::MAX, |before| state.message(id, before).map_or(0, |(sequence, _)| sequence));
     let found = |(_, message): &(u64, &Message)| is_readable(message) && page.time.contains(message.sent_at);
     let newest: Vec<(u64, &Message)> = match page.since {
@@ -88,13 +89,13 @@ async fn list(
         None => state.messages_before(id, end).rev().filter(found).take(page.limit).collect(),
     };
     let messages = newest.into_iter().rev().map(|(sequence, one)| MessageView::new(&state, id, sequence, one, me));
-    let sees_all = state.messages(id).next().is_none_or(|(_, first)| times.include_all_since(first.sent_at));
+    let sees_all = state.messages(id).next().is_none_or(|(_, first)| state.sees_chat_since(&viewer, first.sent_at));
     let total_messages = if sees_all {
         state.readable_messages(id, reader)
     } else {
         state.messages(id).filter(|(_, message)| is_readable(message)).count()
     };
-    let is_partial = state.lacks_archived(id, ContentKind::Chat).then_some(true);
+    let is_partial = state.lacks_archived(id, SegmentKind::Chat).then_some(true);
     let data = MessageList { messages: messages.collect(), total_messages, is_partial, revision: state.revision() };
     Ok(ApiResponse::new(state.revision(), data))
 }
@@ -179,13 +180,8 @@ impl ParticipantRequest {
     /// A message that the caller may read, with its sequence number, and the caller's own id.
     pub(super) fn message<'s>(&self, state: &'s State, id: Option<MessageId>) -> Result<FoundMessage<'s>, Problem> {
         let viewer = self.viewer(state);
-        let me = viewer.participant;
-        let is_readable = |message: &Message| {
-            viewer.chat(state).include(message)
-                && (state.may_read_message(self.id, me, message) || message.to.is_none() && viewer.is_host)
-        };
-        let found = id.and_then(|id| state.message(self.id, id)).filter(|(_, message)| is_readable(message));
-        Ok((found.ok_or(ChatRejection::MessageNotFound)?, me))
+        let found = id.and_then(|id| state.message(self.id, id)).filter(|(_, message)| viewer.sees(state, *message));
+        Ok((found.ok_or(ChatRejection::MessageNotFound)?, viewer.participant))
     }
 }
 

@@ -3,6 +3,7 @@
 use plenary_directory::model::{File, FileId};
 use plenary_directory::state::{Command, FileCommand, FileRejection};
 
+pub(crate) use super::media_types::image_type;
 use super::view::{FileList, SharedFile};
 use crate::auth::Action;
 use crate::http::caller::IdInMeeting;
@@ -16,8 +17,6 @@ use crate::http::response::{ApiResponse, MessageResponse, Paged};
 use crate::http::revision::Consistency;
 use crate::http::time_range::TimeRange;
 use crate::ports::storage::StorageError;
-
-pub(crate) use super::media_types::image_type;
 
 const UPLOAD_DESCRIPTION: &str = "Send the content as the body, with its name in `name` and its type in \
     `Content-Type`, or send a form (`multipart/form-data`) with one or more files. A file is private until a chat \
@@ -74,7 +73,7 @@ async fn list(
     let is_in_time = |file: &File| time.contains(sent_at(file).unwrap_or(file.uploaded_at));
     let later = state
         .files_after(request.id, page.after().copied())
-        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees_file(&state, file));
+        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees(&state, file));
     let (files, next) = page.take_from(later, |file| file.info.id);
     let free = state.free_storage(request.id, settings.storage_quota);
     let data = FileList {

@@ -1,12 +1,11 @@
 //! The JSON representation of the waiting room, blocked people and spotlights.
 
 use plenary_directory::model::{MeetingId, ParticipantId, Timestamp};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Viewer};
 use plenary_protocol::WaitingRoomMessage;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::auth::viewer::Viewer;
 use crate::features::participants::view::ParticipantView;
 
 /// A host's message to the people in the waiting room.

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{ParticipantId, Poll, PollId, PollKind, PollOption, PollStatus};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Viewer};
 use serde_json::json;
 
 use super::view::{PollDetails, PollExport, kind_name};
 use crate::auth::Action;
-use crate::auth::viewer::Viewer;
 use crate::http::fields::Fields;
 use crate::http::file::{FileFormat, read_format};
 use crate::http::participation::ParticipantRequest;

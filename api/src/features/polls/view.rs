@@ -7,12 +7,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{ParticipantId, Poll, PollId, PollKind, PollStatus, ResultsFor};
-use plenary_directory::state::{ContentKind, State};
+use plenary_directory::state::{SegmentKind, State, Viewer};
 use plenary_protocol::{PollInfo, PollKindName, PollList, PollOptionInfo, PollResults, PollState, ResultsForName};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::auth::viewer::Viewer;
 use crate::limits::list_size::fitting;
 
 /// Builds the update for changed polls. A poll's flag in `changed` is true if only other people's votes changed.
@@ -38,7 +37,7 @@ pub(crate) fn latest_polls(state: &State, viewer: &Viewer) -> PollList {
     let (mut polls, is_cut) = fitting(latest.into_iter().filter_map(|poll| poll_info(state, poll, viewer)));
     polls.sort_by(|one, other| one.id.cmp(&other.id));
     let has_earlier = viewer.is_host
-        && (state.has_archived(viewer.meeting, ContentKind::Polls)
+        && (state.has_archived(viewer.meeting, SegmentKind::Polls)
             || state.polls(viewer.meeting).any(|poll| is_earlier_poll(state, poll)));
     PollList { reset: true, polls, more: is_cut || has_earlier, ..PollList::default() }
 }
@@ -56,11 +55,10 @@ pub(crate) fn poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Option<P
 
 /// Like [`poll_info`], but also returns polls of an earlier occurrence that the viewer attended.
 pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollInfo> {
-    let manages = viewer.manages(state, poll.occurrence);
-    if !manages && poll.status == PollStatus::Draft || !viewer.sees_poll(poll) {
+    if !viewer.sees(state, poll) {
         return None;
     }
-    let shows_answers = manages || poll.status == PollStatus::Closed;
+    let shows_answers = viewer.manages(state, poll.occurrence) || poll.status == PollStatus::Closed;
     let options = poll.content.options.iter();
     Some(PollInfo {
         id: poll.id.to_string(),
@@ -106,7 +104,8 @@ fn results(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollResults> {
         (PollStatus::Open, ResultsFor::EveryoneAfterwards) | (_, ResultsFor::Hosts) => false,
     };
     let manages = viewer.manages(state, poll.occurrence);
-    if !is_shared && !manages || !viewer.sees_outcome_of(poll) {
+    let sees_end = poll.closed_at.map_or_else(|| viewer.periods.are_ongoing(), |at| viewer.periods.contain(at));
+    if !is_shared && !manages || !sees_end {
         return None;
     }
     let mut tally = state.tally(poll);

@@ -12,7 +12,7 @@ use plenary_directory::model::{
     Caption, ConsentAnswer, File, InvitationId, KeyId, MailId, MeetingId, Message, Participant, ParticipantId,
     Question, RoomVisit, SubjectId, TenantId, UserId,
 };
-use plenary_directory::state::{Need, PersonIdentity, State};
+use plenary_directory::state::{Need, PersonIdentity, State, Viewer};
 use serde::Serialize;
 use serde_json::json;
 use uuid::Uuid;
@@ -22,7 +22,6 @@ use super::view::{
     Participation, PersonalData, UserData,
 };
 use crate::app::App;
-use crate::auth::viewer::Viewer;
 use crate::features::accounts::view::{ApiKeyView, InvitationView};
 use crate::features::attendance::view::ExportedAttendance;
 use crate::features::audit::view::AuditEntryView;

@@ -6,14 +6,13 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use plenary_directory::model::{Question, QuestionId, QuestionStatus};
-use plenary_directory::state::{Command, QuestionCommand, QuestionRejection, State};
+use plenary_directory::state::{Command, QuestionCommand, QuestionRejection, State, Viewer};
 use plenary_protocol::QuestionInfo;
 use serde_json::json;
 use uuid::Uuid;
 
 use super::view::{MeetingQuestions, QuestionExport, are_questions_enabled, question_info};
 use crate::auth::Action;
-use crate::auth::viewer::Viewer;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};

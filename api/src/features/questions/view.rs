@@ -4,12 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
-use plenary_directory::state::{ContentKind, State};
+use plenary_directory::state::{SegmentKind, State, Viewer};
 use plenary_protocol::{QuestionInfo, QuestionList, QuestionState};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::auth::viewer::Viewer;
 use crate::limits::list_size::fitting;
 
 /// The update for changed questions. A question's flag in `changed` is true if only other people's votes have changed.
@@ -33,7 +32,7 @@ pub(crate) fn latest_questions(state: &State, viewer: &Viewer) -> QuestionList {
     let (mut questions, is_cut) = fitting(latest.into_iter().filter_map(|one| question_info(state, one, viewer)));
     questions.sort_by(|one, other| one.id.cmp(&other.id));
     let has_earlier = viewer.is_host
-        && (state.has_archived(viewer.meeting, ContentKind::Questions)
+        && (state.has_archived(viewer.meeting, SegmentKind::Questions)
             || state.questions(viewer.meeting).any(|one| is_earlier_question(state, one)));
     let more = is_cut || has_earlier;
     QuestionList { reset: true, questions, more, ..QuestionList::default() }
@@ -48,10 +47,9 @@ fn is_earlier_question(state: &State, question: &Question) -> bool {
     !state.is_of_latest_occurrence(question.meeting, question.occurrence)
 }
 
-/// Whether the viewer can see a question. Only hosts see dismissed questions and those of earlier occurrences.
+/// Whether a question is in the viewer's list. Only hosts have those of earlier occurrences in it.
 fn can_see_question(state: &State, question: &Question, viewer: &Viewer) -> bool {
-    let is_public = question.status != QuestionStatus::Dismissed && !is_earlier_question(state, question);
-    viewer.periods.contain(question.asked_at) && (is_public || viewer.manages(state, question.occurrence))
+    (viewer.is_host || !is_earlier_question(state, question)) && viewer.sees(state, question)
 }
 
 /// A question, or `None` if the viewer can't see it.
@@ -61,7 +59,7 @@ pub(crate) fn question_info(state: &State, question: &Question, viewer: &Viewer)
 
 /// Like [`question_info`], but also returns questions of an earlier occurrence that the viewer attended.
 pub(crate) fn past_question_info(state: &State, question: &Question, viewer: &Viewer) -> Option<QuestionInfo> {
-    if question.status == QuestionStatus::Dismissed && !viewer.manages(state, question.occurrence) {
+    if !viewer.sees(state, question) {
         return None;
     }
     let name = |id: ParticipantId| state.participant(question.meeting, id).map(|one| one.name.clone());

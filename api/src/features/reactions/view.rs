@@ -1,12 +1,10 @@
 //! The JSON representation of reactions and raised hands.
 
 use plenary_directory::model::{ParticipantId, Timestamp};
-use plenary_directory::state::{Reaction, State};
+use plenary_directory::state::{Reaction, State, Viewer};
 use plenary_protocol::{Push, ReactionCount};
 use schemars::JsonSchema;
 use serde::Serialize;
-
-use crate::auth::viewer::Viewer;
 
 /// Converts reactions to a push.
 pub(crate) fn reactions_of(reactions: &[Reaction]) -> Push {

@@ -8,7 +8,7 @@ use plenary_calendar::zone::Zone;
 use plenary_directory::model::{
     Caption, DuplicateNames, Poll, PollId, Question, QuestionId, Recording, RecordingAccess, Whiteboard, WhiteboardId,
 };
-use plenary_directory::state::{Recorded as _, State};
+use plenary_directory::state::{Recorded as _, State, Viewer};
 use plenary_protocol::{PollInfo, PollKindName, QuestionInfo};
 use plenary_recording::webvtt::{self, Cue};
 use plenary_recording::{RecordingIndex, Span};
@@ -17,7 +17,6 @@ use super::gaps::timeline;
 use super::summary::composed_file;
 use super::view::{Transcript, TranscriptLine};
 use crate::auth::recordings::Watcher;
-use crate::auth::viewer::Viewer;
 use crate::features::captions::view::{Line, Words, recorded_captions, transcript};
 use crate::features::chat::export::Chat;
 use crate::features::polls::view::{MeetingPolls, past_poll_info};
@@ -318,7 +317,7 @@ impl FileSources<'_> {
         let viewer = self.viewer();
         self.state
             .whiteboards(self.recording.meeting)
-            .filter(move |one| one.belongs_to(self.recording) && viewer.sees_whiteboard(self.state, one))
+            .filter(move |one| one.belongs_to(self.recording) && viewer.sees(self.state, one))
     }
 }
 

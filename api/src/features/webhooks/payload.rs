@@ -4,10 +4,9 @@
 use std::sync::Arc;
 
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::state::{Delivery, EventContent, Need, State};
+use plenary_directory::state::{Delivery, EventContent, Need, State, Viewer};
 use serde_json::{Value, json};
 
-use crate::auth::viewer::Viewer;
 use crate::features::chat::view::MessageView;
 use crate::features::files::view::SharedFile;
 use crate::features::meetings::view::MeetingView;
@@ -25,10 +24,10 @@ pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &De
         // The delivery has its own copy of these records.
         EventContent::Meeting(_) | EventContent::Participant(_) | EventContent::Stream { .. } => None,
         EventContent::Webhook | EventContent::Recording(_) => Some(Need::Nothing),
-        EventContent::Message(sequence) => Some(Need::MessageAt(sequence)),
-        EventContent::File(file) => Some(Need::File(file)),
-        EventContent::Poll(poll) => Some(Need::Poll(poll)),
-        EventContent::Question(question) => Some(Need::Question(question)),
+        EventContent::Message(sequence) => Some(Need::message_at(sequence)),
+        EventContent::File(file) => Some(Need::file(file)),
+        EventContent::Poll(poll) => Some(Need::poll(poll)),
+        EventContent::Question(question) => Some(Need::question(question)),
     };
     let state = match delivery.meeting.zip(need) {
         Some((meeting, need)) => directory.with_meeting(state, meeting, need).await?,

@@ -7,14 +7,13 @@ use std::iter::once;
 use std::sync::Arc;
 
 use plenary_directory::model::{ElementId, FileId, FileInfo, SlideSize, StoredObject, WhiteboardId};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Viewer};
 use serde::Deserialize;
 use serde_json::Value;
 
 use super::picture::{self, Bounds, Font, Resources, bounds_of};
 use super::slides::Page;
 use super::stacking::DEFAULT_INDEX;
-use crate::auth::viewer::Viewer;
 use crate::http::assets;
 use crate::http::streamed::{Part, Parts, parts};
 use crate::room_bus::Element;
@@ -140,7 +139,7 @@ impl Export {
 /// embedded twice.
 fn image(state: &State, viewer: &Viewer, written: &str) -> Option<Image> {
     let id = written.parse::<FileId>().ok().filter(|id| id.to_string() == written)?;
-    let file = state.file(viewer.meeting, id).filter(|file| viewer.sees_file(state, file))?;
+    let file = state.file(viewer.meeting, id).filter(|file| viewer.sees(state, file))?;
     Image::new(&file.info, state.object(viewer.meeting, id)?)
 }
 

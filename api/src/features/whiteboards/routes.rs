@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{ParticipantId, SLIDES_MAX, SlideSize, Whiteboard, WhiteboardId};
-use plenary_directory::state::{Command, State, WhiteboardCommand, WhiteboardRejection};
+use plenary_directory::state::{Command, State, Viewer, WhiteboardCommand, WhiteboardRejection};
 use uuid::Uuid;
 
+pub(crate) use super::export::{Export, MEDIA_TYPE, PICTURE_TYPE};
 use super::slides::may_present;
 use super::slides::routes::{find_page, read_number};
 use super::view::{WhiteboardList, WhiteboardView, whiteboard_info};
 use crate::auth::Action;
-use crate::auth::viewer::Viewer;
 use crate::http::access::is_earlier;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
@@ -24,8 +24,6 @@ use crate::http::response::{ApiResponse, Created, FileResponse, MessageResponse}
 use crate::http::revision::Consistency;
 use crate::http::streamed;
 use crate::http::time_range::TimeRange;
-
-pub(crate) use super::export::{Export, MEDIA_TYPE, PICTURE_TYPE};
 
 /// The maximum length of a whiteboard's name in characters.
 const MAX_NAME: usize = 100;
@@ -92,7 +90,7 @@ async fn list(
     let time = parameters(query, |fields| Some(TimeRange::read(fields)))?;
     let state = request.check_read(consistency, Action::TakePart).await?;
     let viewer = request.viewer(&state);
-    let is_visible = |one: &&Whiteboard| viewer.sees_whiteboard(&state, one);
+    let is_visible = |one: &&Whiteboard| viewer.sees(&state, one);
     let is_in_time = |one: &&Whiteboard| {
         time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
     };
@@ -214,7 +212,7 @@ pub(super) fn find<'s>(
 ) -> Result<&'s Whiteboard, Problem> {
     let viewer = request.viewer(state);
     let whiteboard = id.and_then(|id| state.whiteboard(request.id, id));
-    let visible = whiteboard.filter(|one| viewer.sees_whiteboard(state, one));
+    let visible = whiteboard.filter(|one| viewer.sees(state, one));
     visible.ok_or_else(|| WhiteboardRejection::NotFound.into())
 }
 

@@ -11,12 +11,11 @@ mod upload;
 use axum::body::Bytes;
 use futures_util::TryStreamExt;
 use plenary_directory::model::{FileInfo, SLIDE_PITCH, Slide, SlideSize, StoredObject, Whiteboard, WhiteboardId};
-use plenary_directory::state::State;
+use plenary_directory::state::{State, Viewer};
 use plenary_protocol::SlideInfo;
 use serde_json::{Value, json};
 
 use super::picture::{Bounds, Point};
-use crate::auth::viewer::Viewer;
 use crate::ports::storage::{Storage, StorageError};
 
 /// The `index` of a page's element, which is below the indexes that the editor gives to new elements.

@@ -1,17 +1,16 @@
 //! The JSON representation of whiteboards.
 
 use plenary_directory::model::{MeetingId, ParticipantId, Whiteboard};
-use plenary_directory::state::{State, WHITEBOARD_ELEMENTS_MAX};
+use plenary_directory::state::{State, Viewer, WHITEBOARD_ELEMENTS_MAX};
 use plenary_protocol::{SlideInfo, SlidesInfo, WhiteboardInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::slides::Page;
-use crate::auth::viewer::Viewer;
 
 /// Whether a connected participant may see a whiteboard.
 pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: ParticipantId) -> bool {
-    Viewer::in_call(state, whiteboard.meeting, me, |viewer| viewer.sees_whiteboard(state, whiteboard))
+    Viewer::in_call(state, whiteboard.meeting, me, |viewer| viewer.sees(state, whiteboard))
 }
 
 /// The whiteboards that a participant may see. The list is empty if whiteboards are disabled in the meeting.

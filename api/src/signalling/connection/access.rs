@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use plenary_directory::model::{MeetingId, Message, ParticipantId, ParticipantStatus};
-use plenary_directory::state::{EventKind, State};
+use plenary_directory::state::{EventKind, State, Viewer};
 
 use super::{Connection, now};
 use crate::app::App;
 use crate::auth::Grant;
 use crate::auth::turn::RENEW_AFTER;
-use crate::auth::viewer::Viewer;
 use crate::signalling::admission::running_meeting;
 
 /// False for changes to a message from a time that the participant may not see.
@@ -18,7 +17,7 @@ pub(super) fn may_receive(app: &App, meeting: MeetingId, me: ParticipantId, even
         // Viewers have no record of their arrival, but must still take a deleted message off their screens.
         let is_retraction = message.deleted_by.is_some() && state.participant(meeting, me).is_none();
         Viewer::in_call(state, meeting, me, |one| {
-            is_retraction && one.periods.contain(message.sent_at) || one.chat(state).include(message)
+            is_retraction && one.periods.contain(message.sent_at) || one.sees(state, message)
         })
     };
     if let EventKind::MessageChanged { message, .. } = event {

@@ -7,13 +7,12 @@ use std::time::Duration;
 use axum::extract::ws::{CloseFrame, Message, close_code};
 use futures_util::{Sink, SinkExt, Stream};
 use plenary_directory::model::{ParticipantId, Permission};
-use plenary_directory::state::Command;
+use plenary_directory::state::{Command, Viewer};
 use plenary_protocol::{ErrorCode, ProtocolError, Reply, ReplyFrame, ServerFrame};
 use tokio::time::timeout;
 
 use super::end::Disconnect;
 use super::{Completed, Connection, now, text};
-use crate::auth::viewer::Viewer;
 use crate::features::reactions::collector::Reactions;
 use crate::hub::push_frame;
 use crate::ports::media::MediaCommand;

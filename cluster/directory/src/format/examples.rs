@@ -45,7 +45,9 @@ impl Examples {
         }
         let mut known = T::variants();
         if known.iter().all(|(_, since)| *since >= FOUND_SINCE) {
-            self.found.push((std::any::type_name::<T>().rsplit("::").next().unwrap_or_default(), add::<T, M>));
+            let name = std::any::type_name::<T>().rsplit("::").next().unwrap_or_default();
+            // The frozen files have this enum under its former name.
+            self.found.push((if name == "SegmentKind" { "ContentKind" } else { name }, add::<T, M>));
         }
         known.retain(|(_, since)| *since <= self.version);
         let chosen = std::mem::replace(&mut self.variant, self.inner.take());

@@ -10,6 +10,7 @@ mod addresses;
 pub(crate) mod commands;
 pub(crate) mod decisions;
 mod entry;
+mod viewer;
 
 use std::cell::OnceCell;
 

@@ -27,14 +27,13 @@ use std::collections::BTreeSet;
 pub use command::ArchiveCommand;
 use uuid::Uuid;
 
+use super::content::declarations;
 use super::features::participants::is_present;
 use super::index::is_live;
 use super::invariant::ensure;
 use super::{Command, MemoryPressure, Rejection, State};
 use crate::format::struct_layout;
-use crate::model::{
-    FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Recording, StoredObject, TenantId, Timestamp, UserId,
-};
+use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, TenantId, Timestamp, UserId};
 use crate::record::{decode, decode_start};
 
 /// The file id under which [`State::object`] finds the archive of a meeting.
@@ -42,9 +41,6 @@ pub const ARCHIVE_FILE: FileId = FileId::from_uuid(Uuid::max());
 
 /// A meeting that never started is archived this many milliseconds after its planned end or its last change.
 const UNSTARTED_MS: u64 = 24 * 3_600_000;
-
-/// Files that were uploaded and not sent with a message are deleted after this many milliseconds.
-pub(crate) const UNSENT_FILES_KEPT_MS: i64 = 24 * 3_600_000;
 
 /// What stays in memory of an archived meeting: enough to list it, search it, expire it and find it by person.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,7 +56,7 @@ pub struct Archive {
     /// See [`Meeting::over_since`].
     over_since: Option<Timestamp>,
     /// When the oldest file that was never sent was uploaded.
-    unsent_since: Option<Timestamp>,
+    pub(crate) unsent_since: Option<Timestamp>,
     /// For a series, the end of the oldest occurrence that has content which can expire.
     pub(crate) oldest_expirable: Option<Timestamp>,
     /// The number of participant records.
@@ -168,10 +164,6 @@ impl State {
             let since = meeting.over_since().unwrap_or(meeting.updated_at);
             meeting.meeting_type != MeetingType::Recurring && now.millis_since(since) > UNSTARTED_MS
         };
-        let has_work = |one: &Recording| {
-            let is_incomplete = self.missing_parts(one).any(|(_, part)| !self.is_lost(one, part));
-            one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete
-        };
         // Cluster version 3 also archives meetings that can start again.
         let has_ended = if self.cluster_version() >= 4 {
             meeting.status == MeetingStatus::Ended
@@ -182,30 +174,20 @@ impl State {
             && !is_live(meeting)
             && (has_ended || is_abandoned())
             && self.segments(id).next().is_none()
-            && !self.has_expired_recording(id, now)
             && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
             && self.audience_nodes(id).next().is_none()
-            && !self.recordings(id).any(has_work)
-            && self.polls_to_unlink.prefixed(&id, None).next().is_none()
-            && !self.unsent_since(id).is_some_and(|since| is_unsent_too_long(since, now))
-    }
-
-    fn has_expired_recording(&self, meeting: MeetingId, now: Timestamp) -> bool {
-        self.recordings(meeting).any(|one| !one.is_held && one.delete_at.is_some_and(|at| at <= now))
+            && !declarations().any(|kind| (kind.archiving.has_work)(self, id, now))
     }
 
     /// The meetings with archives that have to be restored at `now`, because work on their content is due. A meeting can
     /// appear more than once.
     pub fn archives_to_restore(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
         let interrupted = self.restored_chunks.keys().map(|(meeting, _)| *meeting);
-        let expired = self.recordings_expired_at(now).map(|recording| recording.meeting);
-        let unsent = self.index.archived.with_unsent_files().filter(move |id| {
-            self.archive(*id).and_then(|archive| archive.unsent_since).is_some_and(|at| is_unsent_too_long(at, now))
-        });
+        let due = declarations().flat_map(move |kind| (kind.archiving.due)(self, now));
         let series = self.segment_chunks.keys().chain(self.segment_erasures.keys()).map(|((series, _), _)| *series);
         let can_migrate = self.cluster_version() >= 4 && self.memory_pressure() != MemoryPressure::Critical;
         let old = self.series_to_migrate().take_while(move |_| can_migrate);
-        let all = interrupted.chain(self.archives_with_deferred_work()).chain(series).chain(expired).chain(unsent);
+        let all = interrupted.chain(self.archives_with_deferred_work()).chain(series).chain(due);
         all.chain(old).filter(move |id| !self.archives_due(*id, now).is_empty())
     }
 
@@ -231,10 +213,6 @@ impl State {
         over.filter(move |(since, _)| *since < time)
     }
 
-    fn unsent_since(&self, meeting: MeetingId) -> Option<Timestamp> {
-        self.files(meeting).filter(|file| file.is_unsent()).map(|file| file.uploaded_at).min()
-    }
-
     /// Rejects a command about an archived meeting, or about content in a segment.
     pub(super) fn check_resident(&self, command: &Command) -> Result<(), Rejection> {
         let is_archived = command.meeting().is_some_and(|id| !self.archives_for(id, command.need()).is_empty());
@@ -248,8 +226,4 @@ impl State {
         let mut parts = self.restored_chunks.keys().chain(self.archived_people.keys());
         ensure(parts.all(|(id, _)| self.archives.contains_key(id)), || "chunks belong to archives".to_owned())
     }
-}
-
-fn is_unsent_too_long(since: Timestamp, now: Timestamp) -> bool {
-    since.millis().saturating_add(UNSENT_FILES_KEPT_MS) < now.millis()
 }

@@ -9,9 +9,7 @@ mod tests;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use super::{
-    Applied, ClientChange, Command, IntegrationCommand, LiveKitCommand, PollCommand, Proposal, QuestionCommand, State,
-};
+use super::{Applied, ClientChange, Command, LiveKitCommand, Proposal, State};
 use crate::format::examples::Examples;
 use crate::format::{Decoder, Encoder, FormatError, Layout};
 use crate::model::Author;
@@ -67,25 +65,14 @@ impl Command {
     /// Whether the command may share a log entry. That excludes all commands whose revision identifies a record, such as
     /// a chat message, and all that the consensus layer inspects.
     #[must_use]
-    pub const fn is_batchable(&self) -> bool {
+    pub fn is_batchable(&self) -> bool {
         self.batchable_since().is_some()
     }
 
     /// The cluster version from which the command is [batchable](Self::is_batchable).
     #[must_use]
-    pub const fn batchable_since(&self) -> Option<u8> {
-        if self.changes_presence() {
-            Some(4)
-        } else if matches!(
-            self,
-            Self::Poll(PollCommand::Vote { .. })
-                | Self::Question(QuestionCommand::Vote { .. })
-                | Self::Integration(IntegrationCommand::Link { .. })
-        ) {
-            Some(5)
-        } else {
-            None
-        }
+    pub fn batchable_since(&self) -> Option<u8> {
+        if self.changes_presence() { Some(4) } else { self.of_feature()?.batchable_since() }
     }
 
     /// The commands with which people join, publish and leave.

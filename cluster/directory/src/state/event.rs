@@ -1,5 +1,7 @@
 //! Events: the changes that are reported to clients and to other parts of a node.
 
+mod content;
+
 use std::sync::Arc;
 
 use super::{Reaction, RosterEntry};

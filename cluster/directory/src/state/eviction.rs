@@ -8,6 +8,7 @@
 use std::fmt::Debug;
 
 use super::State;
+use super::content::{ContentKind, Limit, declarations};
 use super::index::Index;
 use super::tables::{KeyWriter, Merge, Set, SortKey, Table};
 use crate::model::{MeetingId, Participant, ParticipantId, Pseudonym};
@@ -236,35 +237,16 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
     }
 }
 
-/// The lists of a meeting that are subject to eviction. Content of a recording on hold is exempt.
+/// One of the lists of a kind of content that are subject to eviction. Content of a recording on hold is exempt.
 ///
-/// Private and anonymous entries have separate lists. Otherwise, the eviction of public entries would reveal who writes
+/// Private and anonymous entries need separate lists. Otherwise, the eviction of public entries would reveal who writes
 /// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum List {
-    PublicMessages,
-    PrivateMessages,
-    /// Messages with files, both public and private.
-    FileMessages,
-    Captions,
-    Questions,
-    AnonymousQuestions,
-}
-
-impl List {
-    const ALL: [Self; 6] = [
-        Self::PublicMessages,
-        Self::PrivateMessages,
-        Self::FileMessages,
-        Self::Captions,
-        Self::Questions,
-        Self::AnonymousQuestions,
-    ];
-}
+pub(crate) struct List(pub(crate) ContentKind, pub(crate) u8);
 
 impl SortKey for List {
     fn write(&self, to: &mut KeyWriter) {
-        (*self as u32).write(to);
+        ((self.0 as u32) << u8::BITS | u32::from(self.1)).write(to);
     }
 }
 
@@ -292,12 +274,16 @@ impl EvictionIndex<(MeetingId, List)> {
         let Some(one) = new.or(old) else { return };
         let writer = |record: Option<&Participant>| record.map_or_else(|| unknown_writer(one.id), Writer::of);
         if writer(old) != writer(new) {
-            List::ALL.into_iter().for_each(|list| self.regroup(&(one.meeting, list), writer(new)));
+            self.lists_of(one.meeting).iter().for_each(|list| self.regroup(list, writer(new)));
         }
     }
 
     pub(crate) fn clear_meeting(&mut self, meeting: MeetingId) {
-        List::ALL.into_iter().for_each(|list| self.clear(&(meeting, list)));
+        self.lists_of(meeting).iter().for_each(|list| self.clear(list));
+    }
+
+    fn lists_of(&self, meeting: MeetingId) -> Vec<(MeetingId, List)> {
+        self.totals.prefixed(&meeting, None).map(|(list, _)| *list).collect()
     }
 }
 
@@ -314,15 +300,10 @@ impl State {
 
     /// The entries in all lists of a meeting. `index` determines which entries are protected by a hold.
     pub(crate) fn shares_of<'s>(&'s self, index: &'s Index, meeting: MeetingId) -> impl Iterator<Item = Evictable> {
-        let messages = self
-            .chat
-            .prefixed(&meeting, None)
-            .map(move |((_, entry), one)| self.share_of_message(index, meeting, *entry, one));
-        let captions = self
-            .captions
-            .prefixed(&meeting, None)
-            .map(move |((_, entry), all)| self.share_of_captions(index, meeting, *entry, all));
-        messages.chain(captions).chain(self.questions(meeting).map(move |one| self.share_of_question(index, one)))
+        declarations().flat_map(move |kind| match kind.limit {
+            Limit::Evicts { entries, .. } => entries(self, index, meeting),
+            Limit::OnWrite => Vec::new(),
+        })
     }
 
     pub(crate) fn writer(&self, meeting: MeetingId, participant: Option<ParticipantId>) -> Writer {

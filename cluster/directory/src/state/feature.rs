@@ -1,7 +1,7 @@
 //! What a feature declares in its own module, so that the rest of the state machine doesn't have to know it.
 
-use super::{Applied, Command, NewMeeting, PersonIdentity, Properties, Rejection, State};
-use crate::model::{Author, MeetingId, Participant, TenantId, Timestamp, UserId};
+use super::{Applied, Command, Need, NewMeeting, Properties, Rejection, State};
+use crate::model::{Author, MeetingId, TenantId, Timestamp, UserId};
 
 /// The commands of one feature.
 pub(crate) trait FeatureCommand {
@@ -16,6 +16,16 @@ pub(crate) trait FeatureCommand {
         None
     }
 
+    /// The content that must be resident for the command, in addition to its meeting.
+    fn need(&self) -> Need {
+        Need::Nothing
+    }
+
+    /// The cluster version from which the command may [share a log entry](super::batch).
+    fn batchable_since(&self) -> Option<u8> {
+        None
+    }
+
     /// Changes the state, or returns a rejection and leaves it unchanged.
     fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection>;
 }
@@ -27,28 +37,16 @@ pub(crate) enum Growth<'c> {
     Content(MeetingId),
 }
 
-/// A feature's part in erasure and in the leader's maintenance. Begin with [`Hooks::NONE`].
+/// A feature's part in the erasure of users and in the leader's maintenance. Content has a
+/// [declaration](super::content::Declaration) instead. Begin with [`Hooks::NONE`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hooks {
     /// Deletes a user's own rows, when the user is erased or their account is removed.
     pub(crate) erase_user: fn(&mut State, &TenantId, &UserId),
-    /// Deletes what an erased person has left in one meeting, also if it was archived. Rows that a feature lets holds
-    /// protect, or moves into segments, also need a step in [`State::erase_released`] and `archives::segments::erasure`.
-    pub(crate) erase_participant: fn(&mut State, &Participant),
-    /// Follows `erase_participant` if an anonymous participant record remains, and removes the references to it.
-    pub(crate) unlink_participant: fn(&mut State, &Participant),
-    /// Erases what a meeting stores under a person's user id, whether or not they have joined it.
-    pub(crate) erase_author: fn(&mut State, MeetingId, &PersonIdentity),
     /// The commands that are due at a time. The leader asks several times a second, so this has to use an index.
     pub(crate) due: fn(&State, Timestamp) -> Vec<Command>,
 }
 
 impl Hooks {
-    pub(crate) const NONE: Self = Self {
-        erase_user: |_, _, _| (),
-        erase_participant: |_, _| (),
-        unlink_participant: |_, _| (),
-        erase_author: |_, _, _| (),
-        due: |_, _| Vec::new(),
-    };
+    pub(crate) const NONE: Self = Self { erase_user: |_, _, _| (), due: |_, _| Vec::new() };
 }

@@ -43,26 +43,17 @@ use super::Hooks;
 use crate::format::enum_layout;
 
 /// The hooks of all features. Add new ones at the end: the order of their events is part of the replicated state, so it
-/// must be the same in all releases.
+/// must be the same in all releases. The kinds of content are listed in [`super::content::kinds`].
 pub(crate) const HOOKS: &[Hooks] = &[
     polls::HOOKS,
-    chat::HOOKS,
     files::HOOKS,
-    whiteboards::HOOKS,
-    recordings::HOOKS,
-    captions::HOOKS,
-    recordings::consents::HOOKS,
     participants::HOOKS,
-    attendance::HOOKS,
-    quality::HOOKS,
-    questions::HOOKS,
     codes::HOOKS,
     agenda::HOOKS,
     calendar_feeds::HOOKS,
     moderation::HOOKS,
     breakouts::HOOKS,
     livekit::HOOKS,
-    streams::consents::HOOKS,
     handover::HOOKS,
     platforms::HOOKS,
 ];

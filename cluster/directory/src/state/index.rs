@@ -7,14 +7,16 @@ pub(crate) mod lookup;
 mod participants;
 mod references;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lookup::{Lookup, terms_of_mail};
+use references::References;
 use sha2::{Digest as _, Sha256};
 
 use super::State;
 use super::archives::lists::Lists;
 use super::archives::segments::is_archive_file;
+use super::content::{Coverage, declarations};
 use super::eviction::{EvictionIndex, List};
 use super::features::analytics::engagement::DepartedTotals;
 use super::features::audit::AuditChain;
@@ -22,20 +24,16 @@ use super::features::chat::ChatSize;
 use super::features::nodes::index::NodeIndex;
 use super::features::participants::is_visible;
 use super::features::placement::Reservations;
-use super::features::privacy::holds::Coverage;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
 use super::objects::{ContentOf, StorageUse};
-use super::tables::{Set, SortKey, Table};
+use super::tables::{Merge, Set, Table};
 use crate::model::{
-    Account, ChatScope, DeliveryId, ElementId, FileId, InvitationId, Mail, MailId, MailKind, MailStatus, Meeting,
-    MeetingId, MeetingStatus, Message, MessageId, NodeId, Participant, ParticipantId, ParticipantStatus, Person,
-    PollId, QuestionId, RecordingId, Room, RoomId, SubjectId, Tally, TenantId, Timestamp, UserId, WebhookId,
-    WhiteboardId,
+    Account, DeliveryId, ElementId, FileId, InvitationId, Mail, MailId, MailKind, MailStatus, Meeting, MeetingId,
+    MeetingStatus, MessageId, NodeId, Participant, ParticipantId, ParticipantStatus, Person, PollId, RecordingId, Room,
+    RoomId, SubjectId, Tally, TenantId, Timestamp, UserId, WebhookId, WhiteboardId,
 };
 use crate::state::features::accounts::maker_rights::is_assigned_host;
-use lookup::{Lookup, terms_of_mail};
-use references::References;
 
 /// The derived tables. Empty values are omitted, so that equal records produce equal indexes.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -65,7 +63,7 @@ pub(crate) struct Index {
     /// The totals of the stored votes for a poll.
     pub(crate) tallies: Table<PollId, Tally>,
     /// The number of votes for a question.
-    pub(crate) question_votes: Table<QuestionId, u32>,
+    pub(crate) question_votes: super::features::questions::VoteCounts,
     /// The storage used by a meeting's chat files and whiteboard images.
     pub(crate) storage: Table<MeetingId, StorageUse>,
     /// The storage used by a meeting's recordings.
@@ -166,17 +164,13 @@ pub(crate) struct Index {
 }
 
 impl Index {
-    /// Increments or decrements the message counts of a message's readers. Public messages in the main room are counted
-    /// by [`ChatSize`] instead.
-    pub(crate) fn count_message(&mut self, meeting: MeetingId, message: &Message, is_stored: bool) {
-        if let (None, ChatScope::BreakoutRoom(room)) = (message.to, message.scope) {
-            count(&mut self.room_messages, (meeting, room), is_stored);
+    /// Combines the entries that are derived from a meeting's own records, which move into its archive.
+    pub(crate) fn merge_records(&mut self, other: &Self, merge: Merge) {
+        macro_rules! merge {
+            ($($index:ident),+) => { $(self.$index.merge(&other.$index, merge);)+ };
         }
-        // Use a set, because the sender and the recipient can be the same person.
-        let readers = message.readers().map(|(from, to)| BTreeSet::from([from, to]));
-        for reader in readers.into_iter().flatten() {
-            count(&mut self.private_messages, (meeting, reader), is_stored);
-        }
+        merge!(references, closing_breakouts, storage, recorded_storage, shares);
+        merge!(may_unmute, blocked, departed, hands, successions, spotlights);
     }
 
     pub(crate) fn add_person(&mut self, person: &Person) {
@@ -269,15 +263,7 @@ impl State {
 
     pub(crate) fn remove_participant(&mut self, meeting: MeetingId, id: ParticipantId) {
         if let Some(participant) = self.participants.remove(&(meeting, id)) {
-            if participant.joined_at.is_none() {
-                self.remove_proofs_of(meeting, id);
-            }
-            self.remove_consent(meeting, id);
-            self.remove_stream_consent(meeting, id);
-            self.remove_absences(meeting, id);
-            self.returns.remove(&(meeting, id));
-            self.remove_quality(meeting, id);
-            self.delete_orphaned_files(&participant);
+            declarations().rev().for_each(|kind| (kind.erasure.record)(self, &participant));
             let waited = self.index.waiting_room.contains(&(meeting, id));
             let was_blocked = self.index.blocked.contains(&(meeting, id)) && self.cluster_version() >= 2;
             self.index.change_participant(Some(&participant), None);
@@ -323,30 +309,7 @@ impl State {
         for account in self.accounts.values() {
             index.add_account(account);
         }
-        for ((meeting, sequence), message) in self.chat.iter() {
-            index.messages.change(*meeting, |kept| kept.add(message));
-            index.message_ids.insert((*meeting, message.id, *sequence));
-            index.count_message(*meeting, message, true);
-            let changed = self.last_change(*meeting, *sequence);
-            if changed > 0 {
-                index.chat_changes.insert((*meeting, changed, *sequence));
-            }
-        }
-        for (((meeting, _), _), emojis) in self.chat_reactors.iter() {
-            index.messages.change(*meeting, |kept| kept.reactions += emojis.len());
-        }
-        for poll in self.polls.values() {
-            let tally = self.summed_votes(poll);
-            if tally.voters > 0 {
-                index.tallies.insert(poll.id, tally);
-            }
-        }
-        for (question, _) in self.question_votes.keys() {
-            index.question_votes.change(*question, |votes| *votes += 1);
-        }
-        for file in self.files.values() {
-            index.change_file(None, Some(file));
-        }
+        declarations().for_each(|kind| (kind.index)(self, &mut index));
         for ((meeting, file), object) in self.objects.iter().filter(|((_, file), _)| !is_archive_file(*file)) {
             if let Some(record) = self.meetings.get(meeting) {
                 let is_file = self.file(*meeting, *file).is_some() || self.document(*meeting, *file).is_some();
@@ -355,16 +318,6 @@ impl State {
             } else if let Some(archive) = self.archive(*meeting) {
                 index.count_for_tenant(&archive.meeting().tenant, object, true);
             }
-        }
-        for recording in self.recordings.values() {
-            index.change_recording(None, Some(recording));
-        }
-        for ((meeting, _), captions) in self.captions.iter() {
-            index.captions.change(*meeting, |count| *count += captions.len());
-        }
-        for ((whiteboard, id), element) in self.whiteboard_elements.iter() {
-            index.whiteboard_sizes.change(*whiteboard, |size| size.add(element));
-            index.drawn.insert((*whiteboard, element.revision, id.clone()));
         }
         for (meeting, breakouts) in self.breakouts.iter() {
             index.change_breakouts(*meeting, None, Some(breakouts));
@@ -420,15 +373,6 @@ fn addresses(person: &Person) -> impl Iterator<Item = (AddressDigest, UserId)> {
     let id = Some(person.id.as_str()).filter(|id| id.contains('@'));
     let texts = id.into_iter().chain(person.addresses());
     texts.map(|text| (address_digest(&person.tenant, text), person.id.clone()))
-}
-
-/// Increments or decrements a counter. A counter that reaches 0 is removed.
-fn count<K: SortKey + Clone + Send + Sync + 'static>(counts: &mut Table<K, u32>, key: K, is_more: bool) {
-    match (counts.get(&key).copied().unwrap_or(0), is_more) {
-        (before, true) => counts.insert(key, before + 1),
-        (0 | 1, false) => counts.remove(&key),
-        (before, false) => counts.insert(key, before - 1),
-    };
 }
 
 /// Whether a meeting is in progress, paused or not.

@@ -1,5 +1,6 @@
 //! Invariants of the state. Debug builds check them after each applied entry.
 
+use super::content::{ContentKind, Declaration, declarations};
 use super::index::Index;
 use super::{OUTBOX_CAP, OUTCOMES_CAP, Proposal, State};
 
@@ -12,11 +13,9 @@ impl State {
         if self.index.whole.is_some() {
             return;
         }
-        let activities =
-            self.chat.len() + self.votes.len() + self.question_votes.len() + self.whiteboard_elements.len();
-        let recorded = self.recorded_parts.len() + self.captions.len();
+        let content: usize = declarations().map(|kind| (kind.tables.len)(self)).sum();
         // Count each delivery ten times, because checking it means encoding it to measure its size.
-        let activities = activities + recorded + 10 * self.deliveries.len();
+        let activities = content + 10 * self.deliveries.len();
         if self.participants.len() + self.meetings.len() + self.archives.len() + self.audit.len() + activities
             > CHECKED_UP_TO
         {
@@ -57,18 +56,14 @@ impl State {
         ensure(self.index.accounts.len() == self.accounts.len(), || {
             "email addresses of accounts are unique in a tenant".to_owned()
         })?;
-        self.check_polls()?;
-        self.check_questions()?;
-        self.check_whiteboards()?;
-        self.check_absences()?;
-        self.check_quality()?;
+        for kind in ContentKind::ALL {
+            let Declaration { tables, check, .. } = kind.declaration();
+            ensure((tables.have_owners)(self), || format!("the rows of {kind:?} belong to existing records"))?;
+            check(self)?;
+        }
         self.check_breakouts()?;
-        self.check_recordings()?;
         self.check_streams()?;
-        self.check_captions()?;
         self.check_mails()?;
-        self.check_chat_reactions()?;
-        self.check_files()?;
         self.check_waiting_rooms()?;
         self.check_deliveries()?;
         ensure(!self.removed.keys().any(|id| self.is_member(*id)), || "removed nodes are not members".to_owned())?;

@@ -16,13 +16,13 @@ use futures_util::future::join_all;
 use plenary_api::Archives;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Node, NodeId, NodeStatus, Timestamp};
-use plenary_directory::state::{ContentKind, Need, State};
+use plenary_directory::state::{Need, SegmentKind, State};
 use tokio::time::timeout;
+use view::Explanation;
 
 use super::survey::{self, Measurements, Survey};
 use crate::storage::ObjectStorage;
 use crate::workers::stats::OtherNodes;
-use view::Explanation;
 
 /// How long reading an archive may take.
 const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(6);
@@ -40,7 +40,7 @@ pub(crate) async fn explain(
 ) -> Result<Explanation, String> {
     let mut state = nodes.directory.read_local();
     let is_over = |id: &MeetingId| state.meeting(*id).is_none_or(|meeting| meeting.ended_at.is_some());
-    let archived = id.filter(|id| is_over(id) && !state.archives_with(*id, &[ContentKind::Quality]).is_empty());
+    let archived = id.filter(|id| is_over(id) && !state.archives_with(*id, &[SegmentKind::Quality]).is_empty());
     if let Some(id) = archived {
         state = with_archive(nodes, storage.ok_or("this node is starting")?, id).await?;
     }
@@ -70,7 +70,7 @@ async fn with_archive(nodes: &OtherNodes, storage: &ObjectStorage, id: MeetingId
     let archives = Archives::new(Arc::clone(&nodes.directory), Arc::new(storage.clone()));
     let state = timeout(
         ARCHIVE_TIMEOUT,
-        archives.with_meeting(nodes.directory.read_local(), id, Need::All(ContentKind::Quality)),
+        archives.with_meeting(nodes.directory.read_local(), id, Need::All(SegmentKind::Quality)),
     )
     .await;
     state.ok().and_then(Result::ok).ok_or_else(|| {

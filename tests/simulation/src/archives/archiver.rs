@@ -10,7 +10,7 @@ use plenary_cluster::raft::RaftNode;
 use plenary_cluster::simulation::sleep;
 use plenary_directory::directory::{Directory, ProposeError, Written};
 use plenary_directory::model::{Meeting, MeetingId, Timestamp};
-use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, ContentKind, Need, Rejection, State};
+use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Need, Rejection, SegmentKind, State};
 
 use super::Bucket;
 
@@ -83,7 +83,7 @@ async fn seal(node: &RaftNode, bucket: &Bucket, meeting: MeetingId) {
     drop(node.propose(None, Command::Archive(ArchiveCommand::Seal { meeting, object: Arc::new(object) })).await);
 }
 
-async fn seal_segment(node: &RaftNode, bucket: &Bucket, meeting: MeetingId, kind: ContentKind) {
+async fn seal_segment(node: &RaftNode, bucket: &Bucket, meeting: MeetingId, kind: SegmentKind) {
     for small in node.read_local().segments_to_merge(meeting, kind) {
         drop(restore(node, bucket, &small).await);
     }

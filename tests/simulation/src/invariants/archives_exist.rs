@@ -47,6 +47,6 @@ pub(super) fn with_archives(state: &State, meeting: MeetingId, view: &ClusterVie
         let content = bytes.and_then(|bytes| Content::decode(&archive.object, &bytes));
         let content = content.ok_or_else(|| format!("an archive of {meeting} can't be read"))?;
         let is_whole = state.archive(meeting).is_some();
-        Ok(if is_whole { state.with_content(&content) } else { state.with_segments(meeting, &content) })
+        Ok(if is_whole { state.with_content(&content) } else { state.with_segments(&content) })
     })
 }

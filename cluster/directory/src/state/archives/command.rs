@@ -6,11 +6,11 @@ use sha2::{Digest, Sha256};
 
 use super::content::Content;
 use super::people::INLINE_PEOPLE;
-use super::segments::ContentKind;
 use super::{ARCHIVE_FILE, Archive, ArchiveObject};
 use crate::format::enum_layout;
 use crate::model::{Author, FileId, Meeting, MeetingId, Room, StoredObject};
 use crate::record::encode;
+use crate::state::content::{SegmentKind, declarations};
 use crate::state::{Applied, Command, EventKind, FeatureCommand, Properties, RecordingRejection, Rejection, State};
 
 /// The size of a chunk of a restored archive in bytes. A chunk must fit into one log entry and one row.
@@ -35,7 +35,7 @@ pub enum ArchiveCommand {
         bytes: Arc<[u8]>,
     },
     /// Like `Seal`, for one kind of content of the past occurrences of a series.
-    SealSegment { meeting: MeetingId, kind: ContentKind, object: Arc<StoredObject> },
+    SealSegment { meeting: MeetingId, kind: SegmentKind, object: Arc<StoredObject> },
     /// Drops a lost archive or segment, and keeps its meeting without that content.
     GiveUp { meeting: MeetingId, file: FileId },
 }
@@ -109,7 +109,7 @@ impl State {
         let mut people = self.people_of(&meeting);
         self.keep_participation(&meeting, &people);
         let more = people.split_off(people.len().min(INLINE_PEOPLE));
-        let (chat, mut record) = (self.chat_size(id), encode(&*meeting));
+        let mut record = encode(&*meeting);
         record.shrink_to_fit();
         people.shrink_to_fit();
         let mut archive = Archive {
@@ -118,12 +118,13 @@ impl State {
             record,
             people,
             over_since: meeting.over_since(),
-            unsent_since: self.unsent_since(id),
+            unsent_since: None,
             oldest_expirable: self.oldest_expirable(&meeting),
             participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
-            messages: u32::try_from(chat.count - chat.private).unwrap_or(u32::MAX),
+            messages: 0,
             bytes: 0,
         };
+        declarations().for_each(|kind| (kind.archiving.summarise)(self, id, &mut archive));
         self.trim_outbox_texts();
         self.keep_held_occurrences(id);
         self.remove_content(&self.content_of(id));

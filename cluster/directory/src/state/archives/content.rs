@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::command::is_content_of;
 use crate::model::{MeetingId, StoredObject};
 use crate::record::{decode, encode};
+use crate::state::content::declarations;
 use crate::state::tables::Merge;
 use crate::state::{Row, RowError, State};
 
@@ -23,37 +24,6 @@ impl Content {
         State::from_rows_uncounted(rows.into_iter().map(Ok::<_, RowError>)).ok().map(Self)
     }
 }
-
-/// Declares the tables whose rows move into the archive, by the first component of their keys, and the indexes that are
-/// derived from these tables.
-macro_rules! archived_tables {
-    (
-        by_meeting: $($table:ident),+;
-        by_parent: $($child:ident of $parent:ident),+;
-        indexes: $($index:ident),+;
-    ) => {
-        impl State {
-            /// Copies the rows of a meeting from `whole`.
-            fn copy_moved_rows(&mut self, whole: &Self, meeting: MeetingId) {
-                $(self.$table.copy_prefixed(&whole.$table, &meeting);)+
-                $(for (_, parent) in self.$parent.keys() {
-                    self.$child.copy_prefixed(&whole.$child, parent);
-                })+
-                if let Some(record) = whole.meeting(meeting) {
-                    self.rooms.copy_prefixed(&whole.rooms, &record.room);
-                }
-            }
-
-            fn merge(&mut self, content: &Self, merge: tables::Merge) {
-                $(self.$table.merge(&content.$table, merge);)+
-                $(self.$child.merge(&content.$child, merge);)+
-                self.rooms.merge(&content.rooms, merge);
-                $(self.index.$index.merge(&content.index.$index, merge);)+
-            }
-        }
-    };
-}
-pub(in crate::state) use archived_tables;
 
 impl State {
     /// The bytes of a meeting's archive. The same rows always give the same bytes. `None` if the meeting is not resident.
@@ -78,9 +48,12 @@ impl State {
     /// A state with the rows of one meeting, and no index.
     fn rows_of(&self, meeting: MeetingId) -> Self {
         let mut rows = Self { cluster_version: self.cluster_version, ..Self::default() };
-        rows.copy_moved_rows(self, meeting);
+        rows.copy_records(self, meeting);
+        declarations().for_each(|kind| (kind.tables.copy)(&mut rows, self, meeting));
+        if let Some(record) = self.meeting(meeting) {
+            rows.rooms.copy_prefixed(&self.rooms, &record.room);
+        }
         // These rows stay in memory. The archive has a copy, because the index of the moved rows depends on them.
-        rows.recordings.copy_prefixed(&self.recordings, &meeting);
         rows.objects.copy_prefixed(&self.objects, &meeting);
         rows
     }
@@ -125,5 +98,12 @@ impl State {
             content.0.clamp_times_in_meetings(self.now);
         }
         self.merge(&content.0, Merge::Add);
+    }
+
+    fn merge(&mut self, other: &Self, merge: Merge) {
+        self.merge_records(other, merge);
+        self.rooms.merge(&other.rooms, merge);
+        self.index.merge_records(&other.index, merge);
+        declarations().for_each(|kind| (kind.tables.merge)(self, other, merge));
     }
 }

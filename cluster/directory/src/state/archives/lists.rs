@@ -84,7 +84,7 @@ impl Lists {
         ids.skip_while(move |id| *id >= end)
     }
 
-    pub(super) fn with_unsent_files(&self) -> impl Iterator<Item = MeetingId> {
+    pub(crate) fn with_unsent_files(&self) -> impl Iterator<Item = MeetingId> {
         self.newest(UNSENT_FILES, None)
     }
 }

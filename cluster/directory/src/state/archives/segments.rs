@@ -1,5 +1,5 @@
 //! The archives of a series. The series and its participants stay resident, so that a start or a join never reads the
-//! storage. The content of its past occurrences moves into **segments**: archives that each hold one [`ContentKind`].
+//! storage. The content of its past occurrences moves into **segments**: archives that each hold one [`SegmentKind`].
 //!
 //! A row is either resident or in exactly one segment. Readers add segments to a copy of the state ([`rows`]). A command
 //! that changes old content is rejected until the segments of that kind are restored ([`needs`]).
@@ -18,48 +18,23 @@ use uuid::Uuid;
 use super::command::is_content_of;
 use super::content::Content;
 use super::{ARCHIVE_FILE, ArchiveObject};
-use crate::format::{enum_layout, struct_layout};
-use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, Timestamp, WhiteboardId};
-use crate::state::features::attendance::ATTENDEES_MAX;
-use crate::state::features::chat::BYTES_CAP;
+use crate::format::struct_layout;
+use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, Timestamp};
+use crate::state::content::archiving::{Archived, all_segments};
+use crate::state::content::{ContentKind, Limit, SegmentKind, declarations};
 use crate::state::invariant::ensure;
-use crate::state::{CAPTIONS_MAX, EventKind, MESSAGES_CAP, QUESTIONS_CAP, Rejection, State};
+use crate::state::{EventKind, Rejection, State};
 
 /// A segment of fewer bytes is merged with the next one of its kind, so that a series has few objects and rows.
 const SMALL_BYTES: u64 = if cfg!(test) { 200 } else { 64 * 1024 };
 
-/// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ContentKind {
-    /// Messages and their reactions. The records of their files stay resident.
-    Chat,
-    Captions,
-    /// Closed polls and their votes.
-    Polls,
-    Questions,
-    Attendance,
-    Quality,
-    /// All elements of one whiteboard.
-    Drawing(WhiteboardId),
-}
-
-enum_layout!(ContentKind {
-    0 since 4: Chat,
-    1 since 4: Captions,
-    2 since 4: Polls,
-    3 since 4: Questions,
-    4 since 4: Attendance,
-    5 since 4: Quality,
-    6 since 4: Drawing(whiteboard),
-});
-
 /// What stays in memory of a segment. Its object is recorded like that of a file, under [`file_of`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Segment {
-    kind: ContentKind,
+    kind: SegmentKind,
     /// The end of the latest occurrence when it was sealed. None of its content is newer.
     pub(crate) until: Timestamp,
-    /// The number of messages, captions, polls, questions or attendees, or the compressed bytes of a drawing.
+    /// The number of its entries, as the limit of their kind counts them.
     entries: u64,
     /// The size of its rows as quotas count it, in bytes.
     pub(crate) bytes: u64,
@@ -93,7 +68,7 @@ impl State {
         self.segments.prefixed(&series, None).map(|((_, sealed), segment)| (*sealed, segment))
     }
 
-    fn segments_of(&self, series: MeetingId, kind: ContentKind) -> impl Iterator<Item = (u64, &Segment)> {
+    fn segments_of(&self, series: MeetingId, kind: SegmentKind) -> impl Iterator<Item = (u64, &Segment)> {
         self.segments(series).filter(move |(_, segment)| segment.kind == kind)
     }
 
@@ -105,31 +80,25 @@ impl State {
 
     /// Whether a series has archived content of this kind.
     #[must_use]
-    pub fn has_archived(&self, series: MeetingId, kind: ContentKind) -> bool {
+    pub fn has_archived(&self, series: MeetingId, kind: SegmentKind) -> bool {
         self.segments_of(series, kind).next().is_some()
     }
 
     /// Whether a series has archived content of this kind, and this state is not a view that includes segments.
     #[must_use]
-    pub fn lacks_archived(&self, series: MeetingId, kind: ContentKind) -> bool {
+    pub fn lacks_archived(&self, series: MeetingId, kind: SegmentKind) -> bool {
         self.index.whole.is_none() && self.has_archived(series, kind)
     }
 
-    /// The number of archived messages, captions, polls, questions or attendees of a series.
+    /// The number of archived entries of a series, as the limit of their kind counts them.
     pub(crate) fn archived_entries(&self, series: MeetingId, kind: ContentKind) -> usize {
-        let sum: u64 = self.segments_of(series, kind).map(|(_, segment)| segment.entries).sum();
-        usize::try_from(sum).unwrap_or(usize::MAX)
-    }
-
-    /// The compressed size of the archived whiteboard content of a series, in bytes.
-    pub(crate) fn archived_drawn_bytes(&self, series: MeetingId) -> usize {
-        let drawings = self.segments(series).filter(|(_, segment)| matches!(segment.kind, ContentKind::Drawing(_)));
-        usize::try_from(drawings.map(|(_, segment)| segment.entries).sum::<u64>()).unwrap_or(usize::MAX)
+        let all = self.segments(series).filter(|(_, segment)| segment.kind.content() == kind);
+        usize::try_from(all.map(|(_, segment)| segment.entries).sum::<u64>()).unwrap_or(usize::MAX)
     }
 
     /// The archives that hold these kinds of a meeting's content, oldest first: its one archive, or its segments.
     #[must_use]
-    pub fn archives_with(&self, meeting: MeetingId, kinds: &[ContentKind]) -> Vec<ArchiveObject> {
+    pub fn archives_with(&self, meeting: MeetingId, kinds: &[SegmentKind]) -> Vec<ArchiveObject> {
         if let Some(archive) = self.archive(meeting) {
             return vec![ArchiveObject { meeting, sealed: archive.sealed, object: archive.object.clone() }];
         }
@@ -143,25 +112,17 @@ impl State {
     /// The segments to restore before more content of their kind is sealed: the small ones, or all of them if the
     /// series is over a limit, because only resident content is evicted.
     #[must_use]
-    pub fn segments_to_merge(&self, series: MeetingId, kind: ContentKind) -> Vec<ArchiveObject> {
+    pub fn segments_to_merge(&self, series: MeetingId, kind: SegmentKind) -> Vec<ArchiveObject> {
         let mut all = self.archives_with(series, &[kind]);
         let (entries, bytes) =
-            (self.archived_entries(series, kind), all.iter().map(|one| one.object.size).sum::<u64>());
-        let is_over = match kind {
-            ContentKind::Chat => entries > MESSAGES_CAP || bytes > BYTES_CAP as u64,
-            ContentKind::Captions => entries > CAPTIONS_MAX,
-            ContentKind::Questions => entries > QUESTIONS_CAP,
-            ContentKind::Attendance => entries > ATTENDEES_MAX,
-            // Its limit applies to each participant.
-            ContentKind::Quality => all.len() > 1,
-            ContentKind::Polls | ContentKind::Drawing(_) => false,
-        };
+            (self.archived_entries(series, kind.content()), all.iter().map(|one| one.object.size).sum());
+        let is_over = (kind.declaration().is_over)(Archived { segments: all.len(), entries, bytes });
         all.retain(|one| is_over || one.object.size < SMALL_BYTES);
         all
     }
 
     /// Replaces resident rows with the segment that holds them, unless they have changed since it was written.
-    pub(super) fn seal_segment(&mut self, id: MeetingId, kind: ContentKind, object: &Arc<StoredObject>) {
+    pub(super) fn seal_segment(&mut self, id: MeetingId, kind: SegmentKind, object: &Arc<StoredObject>) {
         let series = self.meeting(id).filter(|one| self.kinds_to_seal(one, self.now).contains(&kind));
         let found = series.and_then(|series| Some((self.past_rows(series, kind)?, self.oldest_to_expire(series))));
         let is_current = |rows: &Self| rows.encoded_rows().is_some_and(|bytes| is_content_of(object, &bytes));
@@ -170,9 +131,9 @@ impl State {
         else {
             return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
         };
-        self.remove_past_rows(id, &rows);
+        self.remove_past_rows(id, kind, &rows);
         self.trim_outbox_texts();
-        let (entries, bytes) = (rows.entry_count() as u64, self.removed_bytes(id));
+        let (entries, bytes) = ((kind.declaration().count)(&rows) as u64, self.removed_bytes(id));
         self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable });
         self.objects.insert((id, file_of(self.revision)), Arc::clone(object));
     }
@@ -193,14 +154,15 @@ impl State {
         let content = Content::decode(&object, &chunks.concat());
         self.remove_segment_chunks(key);
         let Content(rows) = content.ok_or(Rejection::Archived)?;
-        self.add_past_rows(id, &rows);
+        self.add_rows(&rows);
         self.index_holds(id);
         self.erase_in_restored(key, &rows);
         self.remove_segment(key);
-        self.trim_chat(id);
-        self.trim_captions(id);
-        self.trim_questions(id);
-        self.evict_occurrences(id);
+        for kind in declarations() {
+            if let Limit::Evicts { trim, .. } = kind.limit {
+                trim(self, id);
+            }
+        }
         Ok(())
     }
 
@@ -218,13 +180,7 @@ impl State {
             self.announce_deletion(id, file_of(sealed), &object);
         }
         self.finish_segment_erasures(id);
-        if !self.has_archived(id, ContentKind::Chat) {
-            // Now it is known which files were sent with the messages of a segment that was given up.
-            let orphans = self.files(id).filter(|one| one.message.is_some_and(|at| self.message_at(id, at).is_none()));
-            for file in orphans.map(|one| one.info.id).collect::<Vec<_>>() {
-                self.remove_file(id, file);
-            }
-        }
+        all_segments().for_each(|segments| (segments.details.after_removal)(self, id));
     }
 
     pub(crate) fn delete_segments(&mut self, series: MeetingId) {

@@ -1,9 +1,9 @@
 //! Archiving must be invisible: a state that archives its meetings behaves like one that doesn't.
 
-use super::people::Membership;
 use proptest::prelude::*;
 use sha2::{Digest, Sha256};
 
+use super::people::Membership;
 use super::{ARCHIVE_FILE, ArchiveCommand};
 use crate::model::{DeliveryId, MeetingStatus, ObjectId, ObjectPlace, StoredObject};
 use crate::state::tests::random::{proposal, step, step_of};
@@ -27,14 +27,14 @@ impl Objects {
         ArchiveCommand::Seal { meeting, object: self.put(bytes) }
     }
 
-    pub(super) fn put(&mut self, bytes: Vec<u8>) -> Arc<StoredObject> {
+    pub(crate) fn put(&mut self, bytes: Vec<u8>) -> Arc<StoredObject> {
         let id = ObjectId::from_uuid(Uuid::from_u128(self.0.len() as u128));
         let (size, sha256) = (bytes.len() as u64, Sha256::digest(&bytes).into());
         self.0.push(bytes);
         Arc::new(StoredObject { id, size, sha256, place: ObjectPlace::Nodes(vec![NodeId::new(1)]) })
     }
 
-    pub(super) fn get(&self, object: &StoredObject) -> &[u8] {
+    pub(crate) fn get(&self, object: &StoredObject) -> &[u8] {
         &self.0[usize::try_from(object.id.uuid().as_u128()).expect("small")]
     }
 
@@ -87,7 +87,7 @@ fn ended() -> Log {
     log
 }
 
-pub(super) fn forget(who: &str) -> Command {
+pub(crate) fn forget(who: &str) -> Command {
     Command::ForgetPerson { tenant: campus(), user: user(who), alias: user("somebody_1"), pseudonyms: Vec::new() }
 }
 

@@ -1,8 +1,8 @@
-//! The meeting that each command reads or changes.
+//! The meeting and the content that each command reads or changes.
 
 use super::feature_command;
 use crate::model::MeetingId;
-use crate::state::Command;
+use crate::state::{Command, FeatureCommand, Need};
 
 impl Command {
     /// The meeting that must be resident for this command, if there is one. See [`Rejection::Archived`].
@@ -77,6 +77,20 @@ impl Command {
             | Self::ReportHealth { .. }
             | Self::ReportSettings { .. }
             | Self::RecordKeyReplacement => None,
+        }
+    }
+
+    /// The content that must be resident for this command, in addition to [`Command::meeting`].
+    #[must_use]
+    #[expect(clippy::wildcard_enum_match_arm, reason = "most commands touch no content of past occurrences")]
+    pub fn need(&self) -> Need {
+        match self {
+            Self::SendMessage { reply_to: Some(message), .. }
+            | Self::EditMessage { message, .. }
+            | Self::DeleteMessage { message, .. }
+            | Self::ReactToMessage { message, .. } => Need::message(*message),
+            Self::ExpireOccurrences { .. } => Need::Everything,
+            _ => self.of_feature().map_or(Need::Nothing, FeatureCommand::need),
         }
     }
 }

@@ -6,7 +6,9 @@
 //! copy of them in memory.
 
 mod absentees;
+pub(crate) mod content;
 mod returns;
+pub(crate) mod stays;
 
 #[cfg(test)]
 mod tests;
@@ -18,9 +20,9 @@ pub(crate) use returns::Return;
 
 use crate::format::struct_layout;
 use crate::model::{Activity, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp, Whiteboard};
+use crate::state::State;
 use crate::state::features::analytics::engagement::engagement;
 use crate::state::index::is_live;
-use crate::state::{Hooks, State};
 
 /// The maximum number of stored occurrences of a series. The oldest are deleted first.
 pub(crate) const OCCURRENCES_MAX: usize = if cfg!(test) { 5 } else { 1_000 };
@@ -111,9 +113,6 @@ impl HeldOccurrence {
         self.ended_at.millis_since(self.started_at)
     }
 }
-
-pub(crate) const HOOKS: Hooks =
-    Hooks { erase_participant: |state, one| state.erase_attendance(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     /// The occurrences of a meeting that have ended, oldest first. This also works while the meeting is archived. Of

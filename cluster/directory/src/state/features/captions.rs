@@ -4,6 +4,7 @@
 //! recognition, from participants with permission, and from applications. Recognised speech is stored only for speakers
 //! who have consented to being recorded.
 
+pub(crate) mod content;
 mod deletion;
 
 #[cfg(test)]
@@ -14,15 +15,15 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, Permission,
-    RoomId, Timestamp,
+    Author, Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, RoomId,
+    Timestamp,
 };
+use crate::state::content::{ContentKind, HELD_FACTOR};
 use crate::state::eviction::{Evictable, List, Size};
-use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::{Index, is_live};
 use crate::state::invariant::ensure;
 use crate::state::{
-    Applied, EventKind, FeatureCommand, Growth, Hooks, Properties, RecordingRejection, Rejection, State,
+    Applied, EventKind, FeatureCommand, Growth, Need, Properties, RecordingRejection, Rejection, SegmentKind, State,
 };
 
 /// The maximum number of captions in a meeting, about fifty hours of speech. See [`crate::state::eviction`] for the
@@ -45,6 +46,8 @@ const _: () = assert!(
     CAPTIONS_AT_ONCE * (CAPTION_TEXT_MAX + NAME_MAX + LANGUAGE_MAX + 100) < 28 * 1024,
     "the captions of an entry fit into one value of the store"
 );
+
+const LIST: List = List(ContentKind::Captions, 0);
 
 /// A command about captions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -133,6 +136,10 @@ impl FeatureCommand for CaptionCommand {
         Some(Growth::Content(*meeting))
     }
 
+    fn need(&self) -> Need {
+        if let Self::Delete { .. } = self { Need::All(SegmentKind::Captions) } else { Need::Nothing }
+    }
+
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Add { meeting, writer, captions } => state.add_captions(*meeting, *writer, captions),
@@ -157,8 +164,6 @@ impl FeatureCommand for CaptionCommand {
         }
     }
 }
-
-pub(crate) const HOOKS: Hooks = Hooks { erase_participant: State::forget_captions_of, ..Hooks::NONE };
 
 impl State {
     /// The captions of a meeting, oldest first, each with the log index of the entry that added it.
@@ -225,7 +230,7 @@ impl State {
             }
             CaptionWriter::Person(person) => {
                 let participant = self.participant(meeting, person).ok_or(Rejection::ParticipantNotFound)?;
-                self.check_permission(meeting, Some(person), Permission::Caption)?;
+                self.check_may_add(ContentKind::Captions, meeting, person)?;
                 // Cluster version 2 does not store who wrote a caption.
                 (CaptionSource::Person, Some(participant.room), Some(person).filter(|_| self.cluster_version() >= 3))
             }
@@ -264,7 +269,7 @@ impl State {
             }
         };
         let mut captions: Vec<Caption> = (0..).zip(captions.iter().filter(may_store)).map(complete).collect();
-        let held = self.caption_count(meeting) - self.index.shares.total(&(meeting, List::Captions)).count;
+        let held = self.caption_count(meeting) - self.index.shares.total(&(meeting, LIST)).count;
         let is_refused = |one: &Caption| {
             self.is_frozen(meeting, one) || held >= HELD_FACTOR * CAPTIONS_MAX && self.is_held(meeting, one)
         };
@@ -293,7 +298,7 @@ impl State {
             let (oldest, _) = self.captions(meeting).next()?;
             return (self.caption_count(meeting) > CAPTIONS_MAX).then_some(oldest);
         }
-        let (shares, list) = (&self.index.shares, (meeting, List::Captions));
+        let (shares, list) = (&self.index.shares, (meeting, LIST));
         let victim = shares.victim(&list).filter(|_| shares.total(&list).count > CAPTIONS_MAX)?;
         u64::try_from(victim.entry).ok()
     }
@@ -308,7 +313,7 @@ impl State {
     ) -> Evictable {
         let writer = |one: &Caption| if one.source == CaptionSource::Speech { one.participant } else { one.writer };
         Evictable {
-            list: (meeting, List::Captions),
+            list: (meeting, LIST),
             writer: self.writer(meeting, captions.first().and_then(writer)),
             entry: entry.into(),
             size: Size { count: captions.len(), bytes: 0 },
@@ -387,9 +392,6 @@ impl State {
     }
 
     pub(crate) fn check_captions(&self) -> Result<(), String> {
-        let of_captions = self.captions.keys().map(|(meeting, _)| meeting);
-        let is_known = of_captions.chain(self.live_captions.keys()).all(|id| self.meetings.contains_key(id));
-        ensure(is_known, || "captions belong to existing meetings".to_owned())?;
         // Skip the limit with fair eviction: after a hold ends, surplus captions stay until new ones are added.
         let is_bounded = self.evicts_fairly() || self.index.captions.iter().all(|(_, count)| *count <= CAPTIONS_MAX);
         ensure(is_bounded && self.captions.values().all(|captions| !captions.is_empty()), || {

@@ -3,6 +3,7 @@
 //! A message is stored under the log index of the entry that sent it. This number also orders the messages for clients.
 
 mod changes;
+pub(crate) mod content;
 mod edits;
 mod eviction;
 mod layouts;
@@ -12,16 +13,19 @@ pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 pub(crate) use edits::is_anonymous_trace;
 pub use reactions::{CHAT_REACTIONS_MAX, MESSAGE_EMOJIS_MAX};
 
 use crate::model::{
-    ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, Participant, ParticipantId, Permission,
-    PrivateChat, RoomId,
+    ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, Participant, ParticipantId, PrivateChat,
+    RoomId,
 };
-use crate::state::{Applied, ChatRejection, EventContent, EventKind, Hooks, Rejection, State, WebhookEvent};
+use crate::state::index::Index;
+use crate::state::tables::{SortKey, Table};
+use crate::state::{Applied, ChatRejection, ContentKind, EventContent, EventKind, Rejection, State, WebhookEvent};
 
 /// The maximum size of a message in bytes: 4,000 characters in any script.
 const MESSAGE_MAX: usize = 16_000;
@@ -84,15 +88,6 @@ impl ChatSize {
         }
     }
 }
-
-pub(crate) const HOOKS: Hooks = Hooks {
-    erase_participant: |state, one| {
-        if state.may_have_written(one) || state.chat_size(one.meeting).reactions > 0 {
-            state.forget_messages_of(one.meeting, one.id);
-        }
-    },
-    ..Hooks::NONE
-};
 
 impl State {
     /// The stored messages of a meeting with their sequence numbers, oldest first.
@@ -185,7 +180,7 @@ impl State {
         if !self.unless_ended(meeting)?.features.chat_enabled && !is_call {
             return Err(ChatRejection::Disabled.into());
         }
-        self.check_permission(meeting, Some(message.participant), Permission::Chat)?;
+        self.check_may_add(ContentKind::Chat, meeting, message.participant)?;
         check_size(&message.text, &message.mentions, self.is_encrypted(meeting))?;
         let known = |id| self.participant(meeting, id).ok_or(Rejection::ParticipantNotFound);
         message.to.map(known).transpose()?;
@@ -343,4 +338,28 @@ fn check_size(text: &str, mentions: &Mentions, is_encrypted: bool) -> Result<(),
     let limit = if is_encrypted { ENCRYPTED_MESSAGE_MAX } else { MESSAGE_MAX };
     let is_small = text.len() <= limit && mentions.participants.len() <= MENTIONS_MAX;
     if is_small { Ok(()) } else { Err(Rejection::TooLarge) }
+}
+
+impl Index {
+    /// Increments or decrements the message counts of a message's readers. Public messages in the main room are counted
+    /// by [`ChatSize`] instead.
+    fn count_message(&mut self, meeting: MeetingId, message: &Message, is_stored: bool) {
+        if let (None, ChatScope::BreakoutRoom(room)) = (message.to, message.scope) {
+            count(&mut self.room_messages, (meeting, room), is_stored);
+        }
+        // Use a set, because the sender and the recipient can be the same person.
+        let readers = message.readers().map(|(from, to)| BTreeSet::from([from, to]));
+        for reader in readers.into_iter().flatten() {
+            count(&mut self.private_messages, (meeting, reader), is_stored);
+        }
+    }
+}
+
+/// Increments or decrements a counter. A counter that reaches 0 is removed.
+fn count<K: SortKey + Clone + Send + Sync + 'static>(counts: &mut Table<K, u32>, key: K, is_more: bool) {
+    match (counts.get(&key).copied().unwrap_or(0), is_more) {
+        (before, true) => counts.insert(key, before + 1),
+        (0 | 1, false) => counts.remove(&key),
+        (before, false) => counts.insert(key, before - 1),
+    };
 }

@@ -1,6 +1,7 @@
 //! Files in the chat, and images on whiteboards. Each file belongs to a message or a whiteboard, and is deleted
 //! together with its owner.
 
+pub(crate) mod content;
 pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -10,16 +11,15 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, Permission,
-    StorageQuota, StoredObject, Timestamp, Whiteboard, WhiteboardId,
+    Author, File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, StorageQuota,
+    StoredObject, Timestamp, Whiteboard, WhiteboardId,
 };
-use crate::state::archives::UNSENT_FILES_KEPT_MS;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
 use crate::state::{
-    Applied, ChatRejection, Command, ContentKind, FeatureCommand, FileRejection, Growth, Hooks, Properties,
-    RecordingRejection, Rejection, State, WhiteboardRejection, is_archive_file,
+    Applied, ChatRejection, Command, ContentKind, FeatureCommand, FileRejection, Growth, Hooks, Need, Properties,
+    RecordingRejection, Rejection, SegmentKind, State, WhiteboardRejection, is_archive_file,
 };
 
 /// The maximum number of files in a message. Even with the longest file names, the record fits into one stored value.
@@ -30,6 +30,9 @@ pub const FILE_NAME_MAX: usize = 1_020;
 
 /// The maximum size of a media type in bytes (RFC 6838 §4.2).
 pub const MEDIA_TYPE_MAX: usize = 127;
+
+/// Files that were uploaded and not sent with a message are deleted after this many milliseconds.
+const UNSENT_FILES_KEPT_MS: i64 = 24 * 3_600_000;
 
 /// The maximum number of unsent files that one command deletes.
 const DELETE_BATCH: usize = 100;
@@ -94,6 +97,10 @@ impl FeatureCommand for FileCommand {
         Some(Growth::Content(*meeting))
     }
 
+    fn need(&self) -> Need {
+        if let Self::Delete { file, .. } = self { Need::file(*file) } else { Need::Nothing }
+    }
+
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Add { meeting, participant, file, object, quota, whiteboard } => {
@@ -114,8 +121,6 @@ impl FeatureCommand for FileCommand {
 }
 
 pub(crate) const HOOKS: Hooks = Hooks {
-    // People can upload files before they join. Files in held recordings stay.
-    erase_participant: |state, one| state.delete_files_without_message_of(one.meeting, one.id),
     due: |state, now| {
         let before = Timestamp::from_millis(now.millis().saturating_sub(UNSENT_FILES_KEPT_MS));
         let is_due = state.has_unsent_files(before) && state.trusts_time(now);
@@ -193,11 +198,11 @@ impl State {
             self.check_not_frozen(meeting, found)?;
             self.check_drawing(meeting, participant)?;
         } else if features.chat_enabled {
-            self.check_permission(meeting, Some(participant), Permission::Chat)?;
+            self.check_may_add(ContentKind::Chat, meeting, participant)?;
         } else {
             return Err(ChatRejection::Disabled.into());
         }
-        self.check_permission(meeting, Some(participant), Permission::ShareFiles)
+        self.check_may_add(ContentKind::Files, meeting, participant)
     }
 
     fn add_file(
@@ -258,7 +263,7 @@ impl State {
         if ids.is_empty() {
             return Ok(Vec::new());
         }
-        self.check_permission(meeting, Some(participant), Permission::ShareFiles)?;
+        self.check_may_add(ContentKind::Files, meeting, participant)?;
         if ids.len() > MESSAGE_FILES_MAX {
             return Err(Rejection::TooLarge);
         }
@@ -360,14 +365,12 @@ impl State {
                 || is_archive_file(file.1)
         };
         let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
-        ensure(are_used && self.files.keys().all(|(meeting, _)| self.meetings.contains_key(meeting)), || {
-            "stored objects belong to recordings or files, and these to existing meetings".to_owned()
-        })?;
+        ensure(are_used, || "stored objects belong to recordings or files".to_owned())?;
         for file in self.files.values() {
             let id = file.info.id;
             let message = file.message.map(|message| self.message_at(file.meeting, message));
             let is_sent = |message: &Message| message.files.iter().any(|sent| sent.id == id);
-            let may_be_archived = || self.has_archived(file.meeting, ContentKind::Chat);
+            let may_be_archived = || self.has_archived(file.meeting, SegmentKind::Chat);
             let is_bound = message.is_none_or(|message| message.map_or_else(may_be_archived, is_sent));
             ensure(is_bound && self.object(file.meeting, id).is_some(), || {
                 format!("{id} has a content, and belongs to the message that it was sent with")
@@ -378,6 +381,12 @@ impl State {
         let mut sent =
             self.chat.iter().flat_map(|((meeting, _), message)| message.files.iter().map(|file| (*meeting, file.id)));
         ensure(sent.all(|file| self.files.contains_key(&file)), || "the files of messages exist".to_owned())
+    }
+
+    /// Whether a file is in a message, or on a whiteboard, that belongs to a held recording.
+    pub(crate) fn is_file_held(&self, &File { meeting, message, whiteboard, .. }: &File) -> bool {
+        message.and_then(|sequence| self.message_at(meeting, sequence)).is_some_and(|one| self.is_held(meeting, one))
+            || whiteboard.and_then(|id| self.whiteboard(meeting, id)).is_some_and(|one| self.is_held(meeting, one))
     }
 }
 

@@ -50,6 +50,10 @@ impl FeatureCommand for IntegrationCommand {
         }
     }
 
+    fn batchable_since(&self) -> Option<u8> {
+        matches!(self, Self::Link { .. }).then_some(5)
+    }
+
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Link { meeting, participant, user, name, grant } => {

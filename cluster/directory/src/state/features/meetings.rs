@@ -13,14 +13,16 @@ pub(crate) mod tests;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use settings::patched;
+
 use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, RoomId, Timestamp};
+use crate::state::content::declarations;
 use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::{
     Applied, EventContent, EventKind, MeetingPatch, NewMeeting, RecordingRejection, Rejection, State, WebhookEvent,
 };
-use settings::patched;
 
 impl State {
     /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
@@ -252,9 +254,7 @@ impl State {
         self.end_streaming(id);
         self.disconnect_all(id);
         self.remove_waiting_room_message(id);
-        self.end_polls(id);
-        self.unlink_anonymous_questions(id, |_| true);
-        self.end_whiteboards(id);
+        declarations().filter_map(|kind| kind.close).for_each(|close| close(self, id));
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
         self.close_platform_room(id);
@@ -356,5 +356,14 @@ impl State {
             self.index.references.change_meeting(Some(&meeting), Some(&corrected));
             self.meetings.insert(meeting.id, Arc::new(corrected));
         }
+    }
+
+    /// Whether `occurrence` is the latest occurrence of a meeting; see [`crate::model::Meeting::occurrence`].
+    #[must_use]
+    pub fn is_of_latest_occurrence(&self, meeting: MeetingId, occurrence: u32) -> bool {
+        self.meeting(meeting).is_some_and(|record| {
+            let ended = u32::from(!is_live(record));
+            occurrence + ended >= record.occurrence
+        })
     }
 }

@@ -40,11 +40,8 @@ pub(crate) struct JoinRequest<'c> {
     pub(crate) waits: bool,
 }
 
-pub(crate) const HOOKS: Hooks = Hooks {
-    erase_participant: |state, one| state.remove_absences(one.meeting, one.id),
-    due: |state, now| timeouts::overdue_joins(state, now).into_iter().collect(),
-    ..Hooks::NONE
-};
+pub(crate) const HOOKS: Hooks =
+    Hooks { due: |state, now| timeouts::overdue_joins(state, now).into_iter().collect(), ..Hooks::NONE };
 
 impl State {
     #[must_use]

@@ -6,6 +6,7 @@
 //! Votes in an anonymous poll can't be read outside this module, not even by the voter. They are stored only so that
 //! each participant votes once and can change their vote. After the meeting, only the totals remain.
 
+pub(crate) mod content;
 mod erasure;
 pub(crate) mod rejection;
 mod unlinking;
@@ -23,7 +24,7 @@ use crate::model::{
 };
 use crate::state::invariant::ensure;
 use crate::state::{
-    Applied, Ballot, Command, ContentKind, EventContent, EventKind, FeatureCommand, Growth, Hooks, PollRejection,
+    Applied, Ballot, Command, ContentKind, EventContent, EventKind, FeatureCommand, Growth, Hooks, Need, PollRejection,
     Properties, Rejection, State, WebhookEvent,
 };
 
@@ -138,6 +139,17 @@ impl FeatureCommand for PollCommand {
         }
     }
 
+    fn need(&self) -> Need {
+        match self {
+            Self::Update { poll, .. } | Self::Delete { poll, .. } | Self::Vote { poll, .. } => Need::poll(*poll),
+            Self::Create { .. } | Self::UnlinkVotes => Need::Nothing,
+        }
+    }
+
+    fn batchable_since(&self) -> Option<u8> {
+        matches!(self, Self::Vote { .. }).then_some(5)
+    }
+
     fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
         let by = author.and_then(|author| author.user.as_ref());
         // Version 2 stores no authors.
@@ -174,8 +186,6 @@ impl PollPatch {
 }
 
 pub(crate) const HOOKS: Hooks = Hooks {
-    unlink_participant: |state, one| state.unlink_votes_of(one.meeting, one.id),
-    erase_author: |state, meeting, person| state.erase_polls_of(meeting, |author| person.is_user(author)),
     due: |state, _| {
         state.has_votes_to_unlink().then_some(Command::Poll(PollCommand::UnlinkVotes)).into_iter().collect()
     },
@@ -225,15 +235,6 @@ impl State {
     pub fn vote_of(&self, poll: &Poll, participant: ParticipantId) -> Option<&[u8]> {
         let choices = self.votes.get(&(poll.id, participant)).filter(|choices| !choices.is_empty());
         choices.filter(|_| !poll.content.is_anonymous).map(|choices| &**choices)
-    }
-
-    /// Whether `occurrence` is the latest occurrence of a meeting; see [`crate::model::Meeting::occurrence`].
-    #[must_use]
-    pub fn is_of_latest_occurrence(&self, meeting: MeetingId, occurrence: u32) -> bool {
-        self.meeting(meeting).is_some_and(|record| {
-            let ended = u32::from(!crate::state::index::is_live(record));
-            occurrence + ended >= record.occurrence
-        })
     }
 
     fn create_poll(
@@ -403,12 +404,6 @@ impl State {
     }
 
     pub(crate) fn check_polls(&self) -> Result<(), String> {
-        let is_known = self.polls.keys().all(|(meeting, _)| self.meetings.contains_key(meeting));
-        ensure(is_known, || "polls belong to existing meetings".to_owned())?;
-        let polls: BTreeSet<PollId> = self.polls.values().map(|poll| poll.id).collect();
-        ensure(self.votes.keys().all(|(poll, _)| polls.contains(poll)), || {
-            "votes belong to existing polls".to_owned()
-        })?;
         let is_known = self.polls_to_unlink.keys().all(|poll| self.polls.contains_key(poll));
         ensure(is_known, || "votes are left to be deleted only in existing polls".to_owned())
     }

@@ -1,7 +1,6 @@
-//! Privacy: erasure of personal data, retention, and legal holds on recordings.
+//! Privacy: erasure of personal data, and retention.
 
 pub(crate) mod erasure;
-pub(crate) mod holds;
 mod occurrences;
 mod redaction;
 mod retention;

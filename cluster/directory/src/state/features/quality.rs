@@ -4,6 +4,7 @@
 //! Periods are content of their meeting, and are skipped while its quota is used up or memory is low. Moves are few, and
 //! are always recorded.
 
+pub(crate) mod content;
 mod moves;
 mod periods;
 
@@ -20,7 +21,7 @@ use crate::model::{
     Timestamp, Traffic,
 };
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Hooks, State};
+use crate::state::{Applied, State};
 
 /// The maximum number of reports, and of periods, in one command. This many always fit into a log entry.
 pub const QUALITY_BATCH_MAX: usize = 150;
@@ -66,9 +67,6 @@ enum_layout!(QualityProblem {
     4 since 3: LowBandwidth,
     5 since 3: HighDelay,
 });
-
-pub(crate) const HOOKS: Hooks =
-    Hooks { erase_participant: |state, one| state.remove_quality(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     /// A participant's periods, oldest first.

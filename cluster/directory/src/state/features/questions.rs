@@ -1,23 +1,23 @@
 //! Q&A: questions to the hosts, ranked by upvotes. An anonymous question doesn't reveal who asked it.
 
+pub(crate) mod content;
 pub(crate) mod rejection;
 #[cfg(test)]
 pub(crate) mod tests;
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{Author, MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
+use crate::state::content::{ContentKind, HELD_FACTOR};
 use crate::state::eviction::{Evictable, List, Size};
-use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::Index;
-use crate::state::invariant::ensure;
+use crate::state::tables::Table;
 use crate::state::{
-    Applied, Ballot, EventContent, EventKind, FeatureCommand, Growth, Hooks, Properties, QuestionRejection,
+    Applied, Ballot, EventContent, EventKind, FeatureCommand, Growth, Need, Properties, QuestionRejection,
     RecordingRejection, Rejection, State, WebhookEvent,
 };
 
@@ -26,6 +26,12 @@ pub const QUESTIONS_CAP: usize = if cfg!(test) { 20 } else { 2_000 };
 
 /// The maximum size of a question or an answer, in bytes: 2,000 characters in any script.
 const QUESTION_TEXT_MAX: usize = 8_000;
+
+const NAMED: List = List(ContentKind::Questions, 0);
+const UNNAMED: List = List(ContentKind::Questions, 1);
+
+/// The number of votes for each question that has any.
+pub(crate) type VoteCounts = Table<QuestionId, u32>;
 
 /// A command about questions.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -95,6 +101,19 @@ impl FeatureCommand for QuestionCommand {
         }
     }
 
+    fn need(&self) -> Need {
+        match self {
+            Self::Update { question, .. } | Self::Delete { question, .. } | Self::Vote { question, .. } => {
+                Need::question(*question)
+            }
+            Self::Ask { .. } => Need::Nothing,
+        }
+    }
+
+    fn batchable_since(&self) -> Option<u8> {
+        matches!(self, Self::Vote { .. }).then_some(5)
+    }
+
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Ask { meeting, question, participant, anonymous, text } => {
@@ -118,9 +137,6 @@ impl FeatureCommand for QuestionCommand {
         }
     }
 }
-
-pub(crate) const HOOKS: Hooks =
-    Hooks { unlink_participant: |state, one| state.delete_questions_of(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -207,8 +223,7 @@ impl State {
             let oldest = self.questions(meeting).next()?;
             return (self.questions(meeting).count() > QUESTIONS_CAP).then_some(oldest.id);
         }
-        let (shares, lists) =
-            (&self.index.shares, [List::Questions, List::AnonymousQuestions].map(|list| (meeting, list)));
+        let (shares, lists) = (&self.index.shares, [NAMED, UNNAMED].map(|list| (meeting, list)));
         if lists.iter().map(|list| shares.total(list).count).sum::<usize>() <= QUESTIONS_CAP {
             return None;
         }
@@ -218,7 +233,7 @@ impl State {
     }
 
     pub(crate) fn share_of_question(&self, index: &Index, question: &Question) -> Evictable {
-        let list = if question.participant.is_some() { List::Questions } else { List::AnonymousQuestions };
+        let list = if question.participant.is_some() { NAMED } else { UNNAMED };
         Evictable {
             list: (question.meeting, list),
             writer: self.writer(question.meeting, question.participant.or(question.anonymous_asker)),
@@ -375,13 +390,5 @@ impl State {
                 self.question_changed(meeting, id);
             }
         }
-    }
-
-    pub(crate) fn check_questions(&self) -> Result<(), String> {
-        let is_known = self.questions.keys().all(|(meeting, _)| self.meetings.contains_key(meeting));
-        ensure(is_known, || "questions belong to existing meetings".to_owned())?;
-        let questions: BTreeSet<QuestionId> = self.questions.values().map(|question| question.id).collect();
-        let is_known = self.question_votes.keys().all(|(question, _)| questions.contains(question));
-        ensure(is_known, || "votes belong to existing questions".to_owned())
     }
 }

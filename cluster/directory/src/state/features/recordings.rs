@@ -10,6 +10,7 @@
 mod command;
 mod consent_proofs;
 pub(crate) mod consents;
+pub(crate) mod content;
 mod erasure;
 mod index;
 mod invariant;
@@ -27,15 +28,15 @@ use std::sync::Arc;
 
 pub use command::{RecordingCommand, RecordingPatch};
 pub use joining::JoinedParts;
+use parts::Processed;
 
 use crate::model::{
     Assignment, Completeness, Composition, MeetingId, MeetingStatus, NodeId, NodeStatus, ParticipantId, Pause,
     Recording, RecordingId, RecordingStatus, RoomId, Timestamp,
 };
-use crate::state::features::privacy::holds::Coverage;
+use crate::state::content::Coverage;
 use crate::state::index::is_live;
-use crate::state::{Applied, BreakoutRejection, EventKind, Hooks, RecordingRejection, Rejection, State};
-use parts::Processed;
+use crate::state::{Applied, BreakoutRejection, EventKind, Need, RecordingRejection, Rejection, State};
 
 /// The maximum number of recordings of a meeting.
 pub const RECORDINGS_MAX: usize = if cfg!(test) { 8 } else { 1_000 };
@@ -51,8 +52,6 @@ const PROBLEM_MAX: usize = 1_000;
 const DELETE_BATCH: usize = 10;
 
 const DAY_MS: i64 = 24 * 3_600_000;
-
-pub(crate) const HOOKS: Hooks = Hooks { erase_participant: State::erase_from_recordings, ..Hooks::NONE };
 
 impl State {
     #[must_use]
@@ -523,6 +522,16 @@ impl State {
             let started_at = recording.started_at.min(to);
             self.put_recording(Recording { started_at, ended_at, pauses, delete_at, ..recording });
         }
+    }
+
+    pub(crate) fn has_expired_recording(&self, meeting: MeetingId, now: Timestamp) -> bool {
+        self.recordings(meeting).any(|one| !one.is_held && one.delete_at.is_some_and(|at| at <= now))
+    }
+
+    /// Whether the parts and captions of a recording are resident, so that it can be deleted.
+    #[must_use]
+    pub fn is_recording_resident(&self, recording: &Recording) -> bool {
+        self.archives_for(recording.meeting, Need::transcript(recording.id)).is_empty()
     }
 }
 

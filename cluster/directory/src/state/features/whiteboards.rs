@@ -4,6 +4,7 @@
 //! second. An element can arrive several times, from several nodes and in any order; the highest version wins.
 //! `api/adr/0003-whiteboards.md` gives the reasons.
 
+pub(crate) mod content;
 mod elements;
 pub(crate) mod rejection;
 pub(crate) mod slides;
@@ -16,12 +17,13 @@ use std::sync::Arc;
 use self::slides::NewSlide;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, ElementId, ElementVersion, MeetingId, ParticipantId, Permission, RoomId, Slides, Source, StorageQuota,
-    UserId, Whiteboard, WhiteboardElement, WhiteboardId,
+    Author, ElementId, ElementVersion, MeetingId, ParticipantId, RoomId, Slides, Source, StorageQuota, UserId,
+    Whiteboard, WhiteboardElement, WhiteboardId,
 };
 use crate::state::invariant::ensure;
 use crate::state::{
-    Applied, EventKind, FeatureCommand, Growth, Hooks, MeetingList, Properties, Rejection, State, WhiteboardRejection,
+    Applied, ContentKind, EventKind, FeatureCommand, Growth, MeetingList, Need, Properties, Rejection, SegmentKind,
+    State, WhiteboardRejection,
 };
 
 /// The maximum number of whiteboards in a meeting.
@@ -175,6 +177,16 @@ impl FeatureCommand for WhiteboardCommand {
         }
     }
 
+    fn need(&self) -> Need {
+        let (Self::Draw { whiteboard, .. }
+        | Self::Delete { whiteboard, .. }
+        | Self::Update { whiteboard, is_shown: Some(true), .. }) = self
+        else {
+            return Need::Nothing;
+        };
+        Need::All(SegmentKind::Drawing(*whiteboard))
+    }
+
     fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
         let by = author.and_then(|author| author.user.as_ref());
         // Version 2 does not store who has chosen a name.
@@ -271,19 +283,6 @@ impl WhiteboardSize {
     }
 }
 
-pub(crate) const HOOKS: Hooks = Hooks {
-    // People can draw before they join. Drawings in held recordings stay.
-    erase_participant: |state, one| {
-        state.delete_drawings_of(one.meeting, one.id);
-        state.erase_slides_of(one.meeting, one.id);
-    },
-    erase_author: |state, meeting, person| {
-        state.erase_whiteboard_names_of(meeting, |author| person.is_user(author));
-        state.erase_decks(meeting, |_, slides| slides.owner.as_ref().is_some_and(|owner| person.is_user(owner)));
-    },
-    ..Hooks::NONE
-};
-
 /// A whiteboard after it is shown in a room.
 fn shown_in(whiteboard: Whiteboard, room: Option<RoomId>) -> Whiteboard {
     Whiteboard { is_shown: true, room, is_private: whiteboard.is_private && whiteboard.room == room, ..whiteboard }
@@ -321,7 +320,7 @@ impl State {
     /// The reason why they may not.
     pub fn check_drawing(&self, meeting: MeetingId, participant: ParticipantId) -> Result<(), Rejection> {
         self.check_whiteboards_enabled(meeting)?;
-        self.check_permission(meeting, Some(participant), Permission::Draw)
+        self.check_may_add(ContentKind::Whiteboards, meeting, participant)
     }
 
     fn check_whiteboards_enabled(&self, meeting: MeetingId) -> Result<(), Rejection> {
@@ -506,11 +505,6 @@ impl State {
     }
 
     pub(crate) fn check_whiteboards(&self) -> Result<(), String> {
-        let is_known = self.whiteboards.keys().all(|(meeting, _)| self.meetings.contains_key(meeting));
-        ensure(is_known, || "whiteboards belong to existing meetings".to_owned())?;
-        let whiteboards: BTreeSet<WhiteboardId> = self.whiteboards.values().map(|one| one.id).collect();
-        let has_orphan = self.whiteboard_elements.keys().any(|(whiteboard, _)| !whiteboards.contains(whiteboard));
-        ensure(!has_orphan, || "elements belong to existing whiteboards".to_owned())?;
         self.whiteboards.values().try_for_each(|one| self.check_deck(one))?;
         let shown = self.whiteboards.values().filter(|one| one.is_shown && one.annotates.is_none());
         let rooms: Vec<(MeetingId, Option<RoomId>)> = shown.map(|one| (one.meeting, one.room)).collect();

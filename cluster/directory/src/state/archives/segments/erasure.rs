@@ -2,10 +2,10 @@
 //! reads them, and the leader restores them, which repeats the erasure for their rows.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use crate::format::struct_layout;
-use crate::model::{MeetingId, Participant, ParticipantId, Poll, Role, UserId};
+use crate::model::{MeetingId, Participant, ParticipantId, Role, UserId};
+use crate::state::content::archiving::{MissedErasure, all_segments};
 use crate::state::features::participants::new_participant;
 use crate::state::index::is_live;
 use crate::state::{PersonIdentity, State};
@@ -15,7 +15,7 @@ use crate::state::{PersonIdentity, State};
 pub(crate) struct SegmentErasure {
     /// The id and name of one of their participant records.
     participant: Option<(ParticipantId, String)>,
-    /// Their user ids, by which polls name their authors.
+    /// Their user ids, by which some content names its authors.
     users: Vec<UserId>,
     /// Whether the series was live at the time of the erasure.
     was_live: bool,
@@ -53,25 +53,10 @@ impl State {
     pub(super) fn erase_in_restored(&mut self, key @ (series, _): (MeetingId, u64), rows: &Self) {
         let due = self.erasures_since(key).filter(|_| !planted!(ArchiveNotErased));
         for SegmentErasure { participant, users, was_live } in due.cloned().collect::<Vec<_>>() {
-            // Leave other polls alone, because the person may have returned since.
-            for id in rows.polls.keys() {
-                if let Some(poll) = self.polls.get(id).filter(|poll| poll.authors.iter().any(|one| users.contains(one)))
-                {
-                    let erased = Poll { authors: Vec::new(), is_erased: true, ..Poll::clone(poll) };
-                    self.polls.insert(*id, Arc::new(erased));
-                }
-            }
-            self.erase_texts_of_polls(series);
-            let Some((id, name)) = participant else { continue };
-            self.erase_messages_of(series, id, was_live);
-            self.delete_drawings_of(series, id);
-            self.forget_captions_of(&Participant {
-                name,
-                ..new_participant(series, id, None, Role::Attendee, self.now)
-            });
-            self.erase_attendance(series, id);
-            self.unlink_votes_of(series, id);
-            self.delete_questions_of(series, id);
+            let participant = participant
+                .map(|(id, name)| Participant { name, ..new_participant(series, id, None, Role::Attendee, self.now) });
+            let missed = MissedErasure { series, rows, participant, users: &users, was_live };
+            all_segments().for_each(|segments| (segments.erase)(self, &missed));
         }
     }
 

@@ -1,100 +1,45 @@
 //! Which segments a read, a command or the leader's background work needs.
 
-use super::ContentKind::{self, Attendance, Captions, Chat, Drawing, Polls, Quality, Questions};
-use crate::model::{FileId, MeetingId, MessageId, PollId, QuestionId, Recording, RecordingId, Timestamp};
-use crate::state::{
-    ArchiveObject, CaptionCommand, Command, FileCommand, PollCommand, QuestionCommand, RecordingCommand, State,
-    WhiteboardCommand,
-};
+use crate::model::{MeetingId, RecordingId, Timestamp};
+use crate::state::content::{ContentKind, Hold, SegmentKind, Split, declarations};
+use crate::state::{ArchiveObject, State};
 
-/// The content of a meeting that is read or changed. A single item needs no segment while it is resident.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// The content of a meeting that is read or changed.
+#[derive(Debug, Clone, Copy)]
 pub enum Need {
     Nothing,
     Everything,
-    All(ContentKind),
-    /// What analytics count.
-    Activity,
-    /// The elements of all whiteboards.
-    Drawings,
-    Message(MessageId),
-    /// The message with this sequence number.
-    MessageAt(u64),
-    /// The message with which a file was sent.
-    File(FileId),
-    Poll(PollId),
-    Question(QuestionId),
-    /// The captions of a recording.
-    Transcript(RecordingId),
-    /// The texts of a recording.
-    Recorded(RecordingId),
-}
-
-impl Command {
-    /// The content that must be resident for this command, in addition to [`Command::meeting`].
-    #[must_use]
-    #[expect(clippy::wildcard_enum_match_arm, reason = "most commands touch no content of past occurrences")]
-    pub fn need(&self) -> Need {
-        use WhiteboardCommand::{Delete, Draw, Update};
-        match self {
-            Self::SendMessage { reply_to: Some(message), .. }
-            | Self::EditMessage { message, .. }
-            | Self::DeleteMessage { message, .. }
-            | Self::ReactToMessage { message, .. } => Need::Message(*message),
-            Self::File(FileCommand::Delete { file, .. }) => Need::File(*file),
-            Self::Poll(
-                PollCommand::Update { poll, .. } | PollCommand::Delete { poll, .. } | PollCommand::Vote { poll, .. },
-            ) => Need::Poll(*poll),
-            Self::Question(
-                QuestionCommand::Update { question, .. }
-                | QuestionCommand::Delete { question, .. }
-                | QuestionCommand::Vote { question, .. },
-            ) => Need::Question(*question),
-            Self::Whiteboard(
-                Draw { whiteboard, .. } | Delete { whiteboard, .. } | Update { whiteboard, is_shown: Some(true), .. },
-            ) => Need::All(Drawing(*whiteboard)),
-            Self::Caption(CaptionCommand::Delete { .. }) | Self::Recording(RecordingCommand::Erase { .. }) => {
-                Need::All(Captions)
-            }
-            Self::Recording(RecordingCommand::Delete { recording, .. }) => Need::Transcript(*recording),
-            // The end of a hold deletes what it has kept of erased people.
-            Self::Recording(RecordingCommand::Update { patch, .. }) if patch.is_held == Some(false) => Need::Everything,
-            Self::ExpireOccurrences { .. } => Need::Everything,
-            _ => Need::Nothing,
-        }
-    }
+    All(SegmentKind),
+    /// All content of these kinds.
+    Kinds(&'static [ContentKind]),
+    /// What the function finds necessary for the entry with this id. An entry needs no segment while it is resident.
+    Entry(fn(&State, MeetingId, u128) -> Option<SegmentKind>, u128),
+    /// The content that a recording covers, of one kind or of all.
+    Recorded(RecordingId, Option<ContentKind>),
 }
 
 impl State {
     /// The kinds of content whose segments are needed.
     #[must_use]
-    pub fn kinds_for(&self, id: MeetingId, need: Need) -> Vec<ContentKind> {
-        let unless = |is_resident: bool, kind| if is_resident { Vec::new() } else { vec![kind] };
-        let drawings = || self.whiteboards(id).map(|one| Drawing(one.id));
-        let recorded = |recording: RecordingId, kinds: &[ContentKind]| {
-            let start = self.recording(id, recording).map(|one| one.started_at);
-            let is_needed = |kind: &ContentKind| start.is_some_and(|start| self.has_archived_from(id, *kind, start));
-            kinds.iter().copied().filter(is_needed).collect()
-        };
-        match need {
-            Need::Nothing => Vec::new(),
-            Need::Everything => {
-                [Chat, Captions, Polls, Questions, Attendance, Quality].into_iter().chain(drawings()).collect()
-            }
+    pub fn kinds_for(&self, id: MeetingId, need: Need) -> Vec<SegmentKind> {
+        let mut kinds: Vec<SegmentKind> = match need {
+            Need::Nothing => return Vec::new(),
+            Need::Everything => return self.kinds_for(id, Need::Kinds(ContentKind::ALL)),
             Need::All(kind) => vec![kind],
-            Need::Activity => vec![Chat, Polls, Questions, Attendance, Quality],
-            Need::Drawings => drawings().collect(),
-            Need::Message(message) => unless(self.message(id, message).is_some(), Chat),
-            Need::MessageAt(sequence) => unless(self.message_at(id, sequence).is_some(), Chat),
-            Need::File(file) => {
-                let sequence = self.file(id, file).and_then(|file| file.message);
-                self.kinds_for(id, sequence.map_or(Need::Nothing, Need::MessageAt))
+            Need::Kinds(kinds) => kinds.iter().flat_map(|kind| kind.segment_kinds(self, id)).collect(),
+            Need::Entry(segment_of, entry) => segment_of(self, id, entry).into_iter().collect(),
+            Need::Recorded(recording, only) => {
+                let Some(start) = self.recording(id, recording).map(|one| one.started_at) else { return Vec::new() };
+                let covered = declarations().filter(|kind| !matches!(kind.hold, Hold::Exempt));
+                let by_time = covered.filter_map(|kind| match kind.archiving.segments.as_ref()?.split {
+                    Split::ByTime(kind) => only.is_none_or(|only| kind.content() == only).then_some(kind),
+                    Split::ByEntry(_) => None,
+                });
+                by_time.filter(|kind| self.has_archived_from(id, *kind, start)).collect()
             }
-            Need::Poll(poll) => unless(self.poll(id, poll).is_some(), Polls),
-            Need::Question(question) => unless(self.question(id, question).is_some(), Questions),
-            Need::Transcript(recording) => recorded(recording, &[Captions]),
-            Need::Recorded(recording) => recorded(recording, &[Chat, Captions, Polls, Questions]),
-        }
+        };
+        kinds.sort_unstable();
+        kinds
     }
 
     /// The archives that must be read or restored for a need.
@@ -105,25 +50,18 @@ impl State {
 
     /// Whether a segment can hold content of this kind from `time` or later.
     #[must_use]
-    pub fn has_archived_from(&self, series: MeetingId, kind: ContentKind, time: Timestamp) -> bool {
+    pub fn has_archived_from(&self, series: MeetingId, kind: SegmentKind, time: Timestamp) -> bool {
         self.segments_of(series, kind).any(|(_, segment)| segment.until >= time)
-    }
-
-    /// Whether the parts and captions of a recording are resident, so that it can be deleted.
-    #[must_use]
-    pub fn is_recording_resident(&self, recording: &Recording) -> bool {
-        self.archives_for(recording.meeting, Need::Transcript(recording.id)).is_empty()
     }
 
     /// The segments of a resident meeting that have to be restored at `now`, because work on their content is due.
     pub(crate) fn segments_to_restore(&self, id: MeetingId, now: Timestamp) -> Vec<ArchiveObject> {
-        let needs_captions = self.has_expired_recording(id, now);
         let mut all = self.archives_for(id, Need::Everything);
         all.retain(|one| {
             let key = (id, one.sealed);
             self.is_outdated(one)
                 || self.segment_chunks.prefixed(&key, None).next().is_some()
-                || needs_captions && self.segments.get(&key).is_some_and(|segment| segment.kind == Captions)
+                || self.segments.get(&key).is_some_and(|one| (one.kind.declaration().details.is_needed)(self, id, now))
         });
         all
     }

@@ -2,9 +2,9 @@
 
 use proptest::prelude::*;
 
-use super::ContentKind::{Attendance, Chat};
 use super::file_of;
 use crate::model::{ChatReader, StorageQuota};
+use crate::state::SegmentKind::{Attendance, Chat};
 use crate::state::archives::content::Content;
 use crate::state::archives::tests::{Objects, forget, has_text, lifecycle};
 use crate::state::tests::random::{proposal, step, step_of};
@@ -93,7 +93,7 @@ impl Class {
         for ArchiveObject { object, .. } in self.log.state.archives_for(SERIES, Need::Everything) {
             all.append(&Content::decode(&object, self.objects.get(&object)).unwrap());
         }
-        Arc::new(self.log.state.clone()).with_segments(SERIES, &all)
+        Arc::new(self.log.state.clone()).with_segments(&all)
     }
 }
 

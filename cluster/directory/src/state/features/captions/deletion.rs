@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use crate::model::{Caption, MeetingId, Participant, ParticipantId, Recording};
-use crate::state::features::privacy::erasure::ANONYMOUS;
-use crate::state::features::privacy::holds::Recorded;
+use crate::state::content::{ANONYMOUS, Recorded};
 use crate::state::{Applied, EventKind, RecordingRejection, Rejection, State};
 
 impl State {

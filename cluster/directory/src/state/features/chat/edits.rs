@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use super::check_size;
-use crate::model::{DeletedBy, FileId, MeetingId, Mentions, Message, MessageId, ParticipantId, Permission};
-use crate::state::features::privacy::erasure::ANONYMOUS;
+use crate::model::{DeletedBy, FileId, MeetingId, Mentions, Message, MessageId, ParticipantId};
+use crate::state::content::{ANONYMOUS, ContentKind};
 use crate::state::index::is_live;
 use crate::state::{Applied, ChatRejection, Event, EventKind, Rejection, State};
 
@@ -23,7 +23,7 @@ impl State {
         if !self.unless_ended(meeting)?.features.chat_enabled {
             return Err(ChatRejection::Disabled.into());
         }
-        self.check_permission(meeting, Some(editor), Permission::Chat)?;
+        self.check_may_add(ContentKind::Chat, meeting, editor)?;
         check_size(text, mentions, self.is_encrypted(meeting))?;
         let (sequence, before) = self.message_for(meeting, id, editor)?;
         if before.participant != editor {

@@ -5,8 +5,8 @@
 
 use super::{BYTES_CAP, ChatSize, MESSAGES_CAP, text_size};
 use crate::model::{MeetingId, Message};
+use crate::state::content::{ContentKind, HELD_FACTOR};
 use crate::state::eviction::{Evictable, List, Size};
-use crate::state::features::privacy::holds::HELD_FACTOR;
 use crate::state::index::Index;
 use crate::state::{RecordingRejection, Rejection, State};
 
@@ -14,20 +14,25 @@ use crate::state::{RecordingRejection, Rejection, State};
 /// starts, so that other participants can still share files after one writer has filled the list.
 const FILE_MESSAGES_BYTES_MAX: usize = 2 * BYTES_CAP;
 
+const PUBLIC: List = List(ContentKind::Chat, 0);
+const PRIVATE: List = List(ContentKind::Chat, 1);
+/// Both public and private.
+const WITH_FILES: List = List(ContentKind::Chat, 2);
+
 const fn is_over(Size { count, bytes }: Size, factor: usize) -> bool {
     count > factor * MESSAGES_CAP || bytes > factor * BYTES_CAP
 }
 
 const fn list_of(message: &Message) -> List {
     match (message.files.is_empty(), message.to) {
-        (false, _) => List::FileMessages,
-        (true, Some(_)) => List::PrivateMessages,
-        (true, None) => List::PublicMessages,
+        (false, _) => WITH_FILES,
+        (true, Some(_)) => PRIVATE,
+        (true, None) => PUBLIC,
     }
 }
 
 impl State {
-    pub(crate) fn share_of_message(
+    pub(super) fn share_of_message(
         &self,
         index: &Index,
         meeting: MeetingId,
@@ -53,7 +58,7 @@ impl State {
         let total = |list| self.index.shares.total(&(meeting, list));
         if self.is_held(meeting, message) {
             let ChatSize { count, bytes, .. } = self.chat_size(meeting);
-            let lists = [List::PublicMessages, List::PrivateMessages, List::FileMessages].map(total);
+            let lists = [PUBLIC, PRIVATE, WITH_FILES].map(total);
             let held = lists.iter().fold(Size { count, bytes }, |rest, list| Size {
                 count: rest.count - list.count,
                 bytes: rest.bytes - list.bytes,
@@ -62,7 +67,7 @@ impl State {
         }
         // Always accept files without text, so that one participant can't block file sharing for others.
         let has_both = self.evicts_fairly() && !message.files.is_empty() && !message.text.is_empty();
-        if has_both && total(List::FileMessages).bytes > FILE_MESSAGES_BYTES_MAX {
+        if has_both && total(WITH_FILES).bytes > FILE_MESSAGES_BYTES_MAX {
             return Err(Rejection::MeetingStorageFull { limit: FILE_MESSAGES_BYTES_MAX as u64 });
         }
         Ok(())
@@ -76,8 +81,8 @@ impl State {
     }
 
     /// After a segment was restored, evicts messages without files until their lists are within the limits.
-    pub(crate) fn trim_chat(&mut self, meeting: MeetingId) {
-        for list in [List::PublicMessages, List::PrivateMessages].map(|list| (meeting, list)) {
+    pub(super) fn trim_chat(&mut self, meeting: MeetingId) {
+        for list in [PUBLIC, PRIVATE].map(|list| (meeting, list)) {
             while is_over(self.index.shares.total(&list), 1)
                 && let Some(sequence) = self.index.shares.victim(&list).and_then(|one| u64::try_from(one.entry).ok())
             {

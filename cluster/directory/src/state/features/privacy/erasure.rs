@@ -7,7 +7,7 @@
 //!   anonymous tombstone, so that connected clients delete it too.
 //! - Their votes still count in poll results, but are no longer linked to them.
 //! - Other people's content is unchanged, even if it mentions them.
-//! - Their content in a held recording is anonymised, and deleted when the hold is released ([`super::holds`]).
+//! - Their content in a held recording is anonymised, and deleted when the hold is released ([`crate::state::content::holds`]).
 //! - Archived meetings follow when they are restored ([`State::erase_in_meeting`]).
 //! - All nodes delete the keys of their audit subjects, which makes the personal data in the audit trail unreadable.
 //! - Older log entries, rows and snapshots are deleted from disk; see [`State::forgot_at`].
@@ -16,20 +16,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::redaction::{map_json_texts, replace_word};
-
 use crate::format::struct_layout;
 use crate::model::{
     Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
     Role, SubjectId, TenantId, UserId, is_same_address,
 };
 use crate::state::archives::deferred::{Deferred, Work};
-use crate::state::features::HOOKS;
+use crate::state::content::{ANONYMOUS, declarations};
 use crate::state::features::accounts::access::Cause;
 use crate::state::features::chat::is_anonymous_trace;
 use crate::state::{Applied, Event, EventKind, Rejection, State};
-
-/// The name that replaces an erased person's name.
-pub(crate) const ANONYMOUS: &str = "Somebody";
 
 /// The reason shown to a connected participant who is removed because their data is erased.
 const FORGOTTEN_REASON: &str = "you were forgotten here, as was asked for";
@@ -307,7 +303,7 @@ impl State {
             self.anonymise_participant(record, pseudonyms);
         }
         for meeting in self.meetings_naming_person(&identity).into_iter().chain(records.iter().map(|one| one.meeting)) {
-            HOOKS.iter().for_each(|hooks| (hooks.erase_author)(self, meeting, &identity));
+            declarations().for_each(|kind| (kind.erasure.author)(self, meeting, &identity));
         }
         let separate =
             if by_identity { BTreeSet::new() } else { self.anonymise_whip_participants(&identity, &records) };
@@ -356,7 +352,7 @@ impl State {
         for record in &records {
             self.anonymise_participant(record, pseudonyms);
         }
-        HOOKS.iter().for_each(|hooks| (hooks.erase_author)(self, meeting, &identity));
+        declarations().for_each(|kind| (kind.erasure.author)(self, meeting, &identity));
         self.anonymise_events(&identity, &records, &BTreeSet::new());
         self.anonymise_meetings(&identity, [meeting].into(), &records, alias);
         self.anonymise_deliveries(&identity, Some(meeting), &records, &BTreeSet::new(), alias);
@@ -390,13 +386,13 @@ impl State {
     fn anonymise_participant(&mut self, record: &Participant, pseudonyms: &[Pseudonym]) {
         let (meeting, id) = (record.meeting, record.id);
         let blocked_as = if self.index.blocked.contains(&(meeting, id)) { pseudonyms.to_vec() } else { Vec::new() };
-        HOOKS.iter().for_each(|hooks| (hooks.erase_participant)(self, record));
+        declarations().for_each(|kind| (kind.erasure.participant)(self, record));
         let has_held_files = self.files(meeting).any(|file| file.participant == id && self.is_file_held(file));
         if record.joined_at.is_none() && blocked_as.is_empty() && !has_held_files {
             self.remove_participant(meeting, id);
             return;
         }
-        HOOKS.iter().for_each(|hooks| (hooks.unlink_participant)(self, record));
+        declarations().for_each(|kind| (kind.erasure.unlink)(self, record));
         self.end_participation(record.clone(), Some(FORGOTTEN_REASON));
         if let Some(gone) = self.participant(meeting, id).cloned() {
             self.put_participant(Participant {

@@ -7,9 +7,10 @@
 
 use std::collections::BTreeMap;
 
-use super::ledger::{Ledger, OwnedKey, set};
+use super::ledger::{Ledger, set};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, ParticipantStatus, Timestamp};
-use crate::state::tables::{Set, SortKey, Table};
+use crate::state::content::declarations;
+use crate::state::tables::{Set, Table};
 use crate::state::{Command, Rejection, State};
 
 /// A visit is brief if the guest was connected for fewer milliseconds than this in total.
@@ -97,50 +98,14 @@ impl Ledger {
 
     /// How the number of references to each participant has changed.
     fn changed_references(&self, state: &State) -> BTreeMap<Who, i64> {
-        let mut changes = BTreeMap::new();
-        macro_rules! references {
-            ($($table:ident: $people:expr,)+) => {
-                $(if state.$table.has_uncounted() {
-                    self.add_references(&state.$table, &mut changes, $people);
-                })+
-            };
-        }
-        references! {
-            chat: |_, one| [&[one.participant], one.to.as_slice(), &one.mentions.participants].concat(),
-            chat_reactors: |(_, who), _| vec![*who],
-            votes: |(_, who), _| vec![*who],
-            questions: |_, one| [one.participant, one.answered_by, one.anonymous_asker].into_iter().flatten().collect(),
-            question_votes: |(_, who), ()| vec![*who],
-            files: |_, one| vec![one.participant],
-            whiteboards: |_, one| [one.creator, one.annotates, one.presenter()].into_iter().flatten().collect(),
-            whiteboard_elements: |_, one| [one.author.as_slice(), &one.editors].concat(),
-            breakout_visits: |((_, who), _), _| vec![*who],
-            recordings: |_, one| one.started_by.into_iter().collect(),
-            recording_erasures: |(_, who), ()| vec![*who],
-            consents: |(_, who), _| vec![*who],
-            proofs_of_consent: |(_, who), _| vec![*who],
-            captions: |_, all| all.iter().flat_map(|one| [one.participant, one.writer]).flatten().collect(),
-        }
-        changes
-    }
-
-    fn add_references<K, V>(
-        &self,
-        table: &Table<K, V>,
-        changes: &mut BTreeMap<Who, i64>,
-        people: fn(&K, &V) -> Vec<ParticipantId>,
-    ) where
-        K: OwnedKey + SortKey + Clone + Send + Sync + 'static,
-        V: Clone + Send + Sync + 'static,
-    {
-        for (key, before, now) in table.uncounted() {
-            let Some(meeting) = self.meeting_of(key) else { continue };
-            for (value, change) in [(before, -1), (now, 1)] {
-                for who in value.map(|value| people(key, value)).unwrap_or_default() {
-                    *changes.entry((meeting, who)).or_default() += change;
-                }
+        let (mut references, mut changes) = (Vec::new(), BTreeMap::new());
+        declarations().for_each(|kind| (kind.tables.references)(state, &mut references));
+        for (owner, who, change) in references {
+            if let Some(meeting) = self.meeting_of(owner) {
+                *changes.entry((meeting, who)).or_default() += change;
             }
         }
+        changes
     }
 }
 

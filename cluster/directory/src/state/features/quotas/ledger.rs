@@ -11,6 +11,8 @@ use super::guests::FormerGuests;
 use super::pressure::HEAVY_BYTES_MIN;
 use crate::format::Layout;
 use crate::record::measure;
+use crate::state::content::declarations;
+use crate::state::content::tables::{OwnedKey, Owner, Parent};
 use crate::state::invariant::ensure;
 use crate::state::tables::{KeyWriter, Set, SortKey};
 // The list of tables needs all types that the state imports.
@@ -25,7 +27,7 @@ const ROW_BYTES: u64 = 256;
 pub(crate) struct Ledger {
     /// The version of the archives that the counters describe. It shares its rows with the state.
     archives: Table<MeetingId, Archive>,
-    /// The meeting of each poll, question and whiteboard, because votes and elements don't name their meeting.
+    /// The meeting of each parent, because the keys of its rows don't name it.
     parents: Table<Parent, MeetingId>,
     pub(super) charges: Table<MeetingId, Charge>,
     pub(super) users: Table<Payer, Usage>,
@@ -70,56 +72,6 @@ pub(super) type Payer = (TenantId, UserId);
 
 /// For each payer, the usage to subtract and the usage to add.
 type Bookings = BTreeMap<Payer, [Usage; 2]>;
-
-/// The kind and the id of a record to which the rows of another table belong.
-type Parent = (u32, u128);
-
-/// What a row belongs to.
-pub(super) enum Owner {
-    Meeting(MeetingId),
-    Parent(Parent),
-    /// The row is not counted.
-    Nobody,
-}
-
-/// A key whose first component says what the row belongs to.
-pub(super) trait OwnedKey {
-    fn owner(&self) -> Owner;
-}
-
-impl OwnedKey for MeetingId {
-    fn owner(&self) -> Owner {
-        Owner::Meeting(*self)
-    }
-}
-
-impl<A: OwnedKey, B> OwnedKey for (A, B) {
-    fn owner(&self) -> Owner {
-        self.0.owner()
-    }
-}
-
-macro_rules! owned_keys {
-    ($($id:ty => |$key:pat_param| $owner:expr,)+) => {$(
-        impl OwnedKey for $id {
-            fn owner(&self) -> Owner {
-                let $key = self;
-                $owner
-            }
-        }
-    )+};
-}
-
-owned_keys! {
-    PollId => |id| Owner::Parent((0, id.uuid().as_u128())),
-    QuestionId => |id| Owner::Parent((1, id.uuid().as_u128())),
-    WhiteboardId => |id| Owner::Parent((2, id.uuid().as_u128())),
-    // A meeting has one small row for its room, and one for its audience on each node.
-    RoomId => |_| Owner::Nobody,
-    NodeId => |_| Owner::Nobody,
-    // The mail queue has limits of its own.
-    MailId => |_| Owner::Nobody,
-}
 
 /// Expands to the code only for tables whose rows belong to a meeting.
 macro_rules! unless_kept {
@@ -188,8 +140,8 @@ impl Ledger {
         self.by_memory.iter().next_back().map_or(0, |(bytes, _, _)| *bytes)
     }
 
-    pub(super) fn meeting_of(&self, key: &impl OwnedKey) -> Option<MeetingId> {
-        match key.owner() {
+    pub(super) fn meeting_of(&self, owner: Owner) -> Option<MeetingId> {
+        match owner {
             Owner::Meeting(meeting) => Some(meeting),
             Owner::Parent(parent) => self.parents.get(&parent).copied(),
             Owner::Nobody => None,
@@ -198,7 +150,8 @@ impl Ledger {
 
     fn update(&mut self, state: &State) {
         // New parents are needed to count their first rows, and deleted ones to subtract their last rows.
-        let parents = self.changed_parents(state);
+        let mut parents = Vec::new();
+        declarations().for_each(|kind| (kind.tables.parents)(state, &mut parents));
         for (parent, meeting) in &parents {
             if let Some(meeting) = meeting {
                 self.parents.insert(*parent, *meeting);
@@ -250,20 +203,6 @@ impl Ledger {
         }
     }
 
-    /// The parents that were written, with their meeting, and those that were deleted.
-    fn changed_parents(&self, state: &State) -> Vec<(Parent, Option<MeetingId>)> {
-        let mut parents = Vec::new();
-        let mut add = |owner: Owner, meeting: MeetingId, exists: bool| {
-            if let Owner::Parent(parent) = owner {
-                parents.push((parent, exists.then_some(meeting)));
-            }
-        };
-        state.polls.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
-        state.questions.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
-        state.whiteboards.uncounted().for_each(|(key, _, now)| add(key.1.owner(), key.0, now.is_some()));
-        parents
-    }
-
     fn changed_sizes(&self, state: &State) -> BTreeMap<MeetingId, Size> {
         let mut changes = BTreeMap::new();
         self.add_changed_rows(state, &mut changes);
@@ -285,7 +224,7 @@ impl Ledger {
         V: Layout + Clone + Send + Sync + 'static,
     {
         for (key, before, now) in table.uncounted() {
-            if let Some(meeting) = self.meeting_of(key) {
+            if let Some(meeting) = self.meeting_of(key.owner()) {
                 let bytes = |value: Option<&V>| value.map_or(0, |value| row_bytes(key, value).cast_signed());
                 changes.entry(meeting).or_default().rows += bytes(now) - bytes(before);
             }

@@ -8,7 +8,7 @@ use crate::model::{
     Author, Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId, StorageQuota,
     StoredObject, Timestamp,
 };
-use crate::state::{Applied, FeatureCommand, Growth, Properties, Rejection, State};
+use crate::state::{Applied, FeatureCommand, Growth, Need, Properties, Rejection, SegmentKind, State};
 
 /// A command about recordings.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -233,6 +233,17 @@ impl FeatureCommand for RecordingCommand {
     fn growth(&self) -> Option<Growth<'_>> {
         let Self::Start { meeting, .. } = self else { return None };
         Some(Growth::Content(*meeting))
+    }
+
+    #[expect(clippy::wildcard_enum_match_arm, reason = "the others touch no content of past occurrences")]
+    fn need(&self) -> Need {
+        match self {
+            Self::Erase { .. } => Need::All(SegmentKind::Captions),
+            Self::Delete { recording, .. } => Need::transcript(*recording),
+            // The end of a hold deletes what it has kept of erased people.
+            Self::Update { patch, .. } if patch.is_held == Some(false) => Need::Everything,
+            _ => Need::Nothing,
+        }
     }
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {

@@ -3,7 +3,9 @@
 
 use std::sync::Arc;
 
-use crate::model::{Consent, ConsentAnswer, MeetingId, ParticipantId, ProofOfConsent, Recording, RecordingId};
+use crate::model::{
+    Consent, ConsentAnswer, MeetingId, Participant, ParticipantId, ProofOfConsent, Recording, RecordingId,
+};
 use crate::state::State;
 
 /// The maximum number of consent answers per person and recording. Beyond that, a new answer replaces the latest one.
@@ -85,5 +87,13 @@ impl State {
         for recording in self.recordings(meeting).map(|one| one.id).collect::<Vec<RecordingId>>() {
             self.proofs_of_consent.remove(&((meeting, recording), participant));
         }
+    }
+
+    /// Whether an erasure of the participant would have to rewrite the recording.
+    pub(crate) fn may_be_recorded(&self, recording: &Recording, one: &Participant) -> bool {
+        let had_joined = one.joined_at.is_some_and(|at| recording.ended_at.is_none_or(|end| at <= end));
+        had_joined
+            && one.left_at.is_none_or(|at| at >= recording.started_at)
+            && self.may_have_media_of(recording, one.id)
     }
 }

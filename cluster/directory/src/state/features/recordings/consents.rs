@@ -7,11 +7,13 @@
 
 use crate::format::enum_layout;
 use crate::model::{
-    Author, Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, ParticipantId, ParticipantStatus, Timestamp,
+    Author, Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus,
+    Timestamp,
 };
+use crate::state::content::{Archiving, Audience, Declaration, Erasure, Expiry, Hold, Limit, tables};
 use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
-use crate::state::{Applied, EventKind, FeatureCommand, Hooks, MeetingList, Properties, Rejection, State};
+use crate::state::{Action, Applied, EventKind, FeatureCommand, MeetingList, Properties, Rejection, State};
 
 /// A command about consent to being recorded.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,8 +59,29 @@ impl FeatureCommand for ConsentCommand {
     }
 }
 
-pub(crate) const HOOKS: Hooks =
-    Hooks { erase_participant: |state, one| state.remove_consent(one.meeting, one.id), ..Hooks::NONE };
+tables!(Consents {
+    consents => (|(_, who), _| vec![*who]),
+    stream_consents => nobody,
+});
+
+pub(crate) const CONTENT: Declaration = Declaration {
+    tables: TABLES,
+    audience: Audience::only(Action::Record),
+    permission: None,
+    close: None,
+    expiry: Expiry::WithParticipant,
+    limit: Limit::OnWrite,
+    hold: Hold::Exempt,
+    archiving: Archiving::WITHOUT_SEGMENTS,
+    erasure: Erasure { participant: remove_answers, record: remove_answers, ..Erasure::NOTHING },
+    index: |_, _| (),
+    check: |_| Ok(()),
+};
+
+fn remove_answers(state: &mut State, one: &Participant) {
+    state.remove_consent(one.meeting, one.id);
+    state.remove_stream_consent(one.meeting, one.id);
+}
 
 impl State {
     /// Whether a participant's media may currently be recorded. Consent is checked when the media arrives, so media

@@ -1,7 +1,7 @@
 //! Indexes recordings by their pending work.
 
 use crate::model::{Completeness, Recording, RecordingStatus};
-use crate::state::features::privacy::holds::Coverage;
+use crate::state::content::Coverage;
 use crate::state::index::Index;
 
 impl Index {

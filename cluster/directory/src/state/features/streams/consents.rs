@@ -4,7 +4,7 @@
 use super::rejection::StreamRejection;
 use crate::format::struct_layout;
 use crate::model::{ConsentSource, MeetingId, ParticipantId, ParticipantStatus};
-use crate::state::{EventKind, Hooks, Rejection, State};
+use crate::state::{EventKind, Rejection, State};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct StreamConsent {
@@ -13,9 +13,6 @@ pub(crate) struct StreamConsent {
 }
 
 struct_layout!(StreamConsent { agrees, given_by });
-
-pub(crate) const HOOKS: Hooks =
-    Hooks { erase_participant: |state, one| state.remove_stream_consent(one.meeting, one.id), ..Hooks::NONE };
 
 impl State {
     /// Whether a participant has agreed to be streamed.

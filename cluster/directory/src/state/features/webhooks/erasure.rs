@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::queue::position;
-use super::{Delivery, EventContent, Webhook, WebhookEvent};
+use super::{Delivery, EventContent, Webhook};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, UserId};
-use crate::state::State;
-use crate::state::features::privacy::erasure::{ANONYMOUS, PersonIdentity};
+use crate::state::content::{ANONYMOUS, declarations};
+use crate::state::{PersonIdentity, State};
 
 impl State {
     /// Anonymises the meetings and participants in deliveries. `records` are the person's participant records;
@@ -22,22 +22,15 @@ impl State {
     ) {
         let theirs: BTreeSet<(MeetingId, ParticipantId)> =
             records.iter().map(|one| (one.meeting, one.id)).chain(separate.iter().copied()).collect();
-        let anonymised = |content: &EventContent| match content {
-            EventContent::Meeting(meeting) => {
+        let anonymised = |content: &EventContent| {
+            if let EventContent::Meeting(meeting) = content {
                 let without = self.without_person(meeting, identity, alias);
-                (without != **meeting).then(|| EventContent::Meeting(Arc::new(without)))
+                return (without != **meeting).then(|| EventContent::Meeting(Arc::new(without)));
             }
-            EventContent::Participant(one) => {
-                let is_theirs = theirs.contains(&(one.meeting, one.id)) || identity.owns(one);
-                is_theirs.then(|| EventContent::Participant(Arc::new(anonymous(one))))
-            }
-            EventContent::Webhook
-            | EventContent::Message(_)
-            | EventContent::File(_)
-            | EventContent::Poll(_)
-            | EventContent::Question(_)
-            | EventContent::Recording(_)
-            | EventContent::Stream { .. } => None,
+            // All other payloads are looked up when they are sent.
+            let EventContent::Participant(one) = content else { return None };
+            let is_theirs = theirs.contains(&(one.meeting, one.id)) || identity.owns(one);
+            is_theirs.then(|| EventContent::Participant(Arc::new(anonymous(one))))
         };
         let tenant = identity.tenant();
         let all = self.webhooks(tenant).flat_map(|webhook: &Webhook| self.deliveries_before(webhook.id, None));
@@ -61,21 +54,10 @@ impl State {
             // The content is not at hand, so any erasure since the event counts.
             return self.forgot_at > position(delivery.id).0;
         }
-        let is_erased = |id| self.participant(meeting, id).is_none_or(|one| one.is_erased);
-        match &delivery.content {
-            EventContent::Webhook
-            | EventContent::Meeting(_)
-            | EventContent::Recording(_)
-            | EventContent::Stream { .. } => false,
-            EventContent::Participant(one) => one.name == ANONYMOUS && is_erased(one.id),
-            EventContent::Message(at) => self.message_at(meeting, *at).is_none_or(|one| is_erased(one.participant)),
-            EventContent::File(id) => self.file(meeting, *id).is_none_or(|one| is_erased(one.participant)),
-            EventContent::Poll(id) => self.poll(meeting, *id).is_none_or(|one| one.is_erased),
-            EventContent::Question(id) => self.question(meeting, *id).is_none_or(|one| {
-                let had_answer = delivery.event == WebhookEvent::QuestionAnswered;
-                one.participant.is_some_and(is_erased) || one.answered_by.map_or(had_answer, is_erased)
-            }),
+        if let EventContent::Participant(one) = &delivery.content {
+            return one.name == ANONYMOUS && self.is_erased(meeting, one.id);
         }
+        declarations().any(|kind| (kind.erasure.is_reported)(self, meeting, delivery))
     }
 }
 

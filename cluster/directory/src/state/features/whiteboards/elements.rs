@@ -6,8 +6,8 @@ use super::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, PURGE_BATCH, WHITEBOARD_ELEMENTS_MAX, WhiteboardSize,
 };
 use crate::model::{ElementId, ElementVersion, MeetingId, Whiteboard, WhiteboardElement, WhiteboardId};
-use crate::state::State;
 use crate::state::features::privacy::erasure::is_forgotten;
+use crate::state::{ContentKind, State};
 
 /// Stored elements may exceed the limits by this factor; further elements are dropped. Each node enforces the limits
 /// locally, so several nodes together can overshoot them, for example during a partition.
@@ -45,7 +45,7 @@ impl State {
     #[must_use]
     pub fn drawn_bytes(&self, meeting: MeetingId) -> usize {
         let resident: usize = self.whiteboards(meeting).map(|one| self.whiteboard_size(one.id).bytes).sum();
-        resident.saturating_add(self.archived_drawn_bytes(meeting))
+        resident.saturating_add(self.archived_entries(meeting, ContentKind::Whiteboards))
     }
 
     /// Updates [`Whiteboard::changed_at`] if the current entry has changed an element.

@@ -1,28 +1,63 @@
-//! Deletes a participant's stays in expired occurrences.
+//! The life cycle of participants' stays.
 //!
 //! Stays are not stored. They are what remains between the first arrival and the last departure when absences are taken
 //! away. Deleting an absence alone would therefore make a person present, and let them play recordings that they missed.
 
-use crate::model::{Absence, MeetingId, Participant, ParticipantId, Recording, RoomVisit};
-use crate::state::{State, Stay};
+use crate::model::{Absence, MeetingId, Participant, ParticipantId, RoomVisit, Timestamp};
+use crate::state::content::expiry::{Ends, Inventory, NEVER};
+use crate::state::content::{Archiving, Audience, Declaration, Erasure, Expiry, Hold, Limit, tables};
+use crate::state::{Action, State, Stay};
+
+tables!(Stays {
+    absences => nobody,
+    breakout_visits => (|((_, who), _), _| vec![*who]),
+});
+
+pub(crate) const CONTENT: Declaration = Declaration {
+    tables: TABLES,
+    audience: Audience::only(Action::ManageStoredData),
+    permission: None,
+    close: None,
+    expiry: Expiry::WithOccurrence(list),
+    limit: Limit::OnWrite,
+    hold: Hold::Exempt,
+    archiving: Archiving::WITHOUT_SEGMENTS,
+    erasure: Erasure { participant: remove_absences, record: remove_absences, ..Erasure::NOTHING },
+    index: |_, _| (),
+    check: State::check_absences,
+};
+
+fn remove_absences(state: &mut State, one: &Participant) {
+    state.remove_absences(one.meeting, one.id);
+}
+
+fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
+    for one in state.participants(ends.meeting) {
+        let (id, all) = (one.id, state.stays_of(one).iter().map(|stay| end_of(ends, stay)).collect::<Vec<_>>());
+        all.iter().for_each(|end| inventory.need(*end, [id]));
+        if let Some(oldest) = all.into_iter().min().filter(|_| state.has_attendance(one)) {
+            inventory.add(oldest, None, move |state, ends| {
+                state.trim_attendance(ends.meeting, id, |stay| end_of(ends, stay) >= ends.before);
+            });
+        }
+    }
+}
+
+/// A stay is kept as long as a recording of it, because it gives the participant the right to play that recording.
+fn end_of(ends: &Ends, stay: &Stay) -> Timestamp {
+    let own = stay.to.map_or(NEVER, |to| ends.at(to));
+    ends.with_recordings(own, |one| stay.overlaps(one.room, one.started_at, one.ended_at))
+}
 
 impl State {
     /// Whether absences or visits to breakout rooms are stored for a participant who has left.
-    pub(super) fn has_attendance(&self, one: &Participant) -> bool {
+    fn has_attendance(&self, one: &Participant) -> bool {
         let has_visits = || self.room_visits_of(one.meeting, one.id).next().is_some();
         one.left_at.is_some() && (!self.absences_of(one.meeting, one.id).is_empty() || has_visits())
     }
 
-    /// Whether an erasure of the participant would have to rewrite the recording.
-    pub(super) fn may_be_recorded(&self, recording: &Recording, one: &Participant) -> bool {
-        let had_joined = one.joined_at.is_some_and(|at| recording.ended_at.is_none_or(|end| at <= end));
-        had_joined
-            && one.left_at.is_none_or(|at| at >= recording.started_at)
-            && self.may_have_media_of(recording, one.id)
-    }
-
     /// Rewrites a participant's first arrival, absences and visits, so that only the selected stays remain.
-    pub(super) fn trim_attendance(&mut self, meeting: MeetingId, id: ParticipantId, is_kept: impl Fn(&Stay) -> bool) {
+    fn trim_attendance(&mut self, meeting: MeetingId, id: ParticipantId, is_kept: impl Fn(&Stay) -> bool) {
         let Some(one) = self.participant(meeting, id).cloned() else { return };
         let Some(left_at) = one.left_at else { return };
         let mut kept = self.stays_of(&one);

@@ -1,28 +1,35 @@
-//! Legal holds. Besides its media, a held recording covers the public messages, captions, polls, questions and
-//! whiteboards of its time span and room.
+//! Legal holds. Besides its media, a held recording covers the content of its time span and room, of each kind that
+//! declares so.
 //!
 //! This content can't be edited, deleted or evicted. Participants can add to it while the recording runs; after the
 //! recording ends, it is frozen. Content from an erased person is anonymised, and deleted when the hold is released.
 
-use crate::model::{
-    Caption, ChatReader, File, MeetingId, Message, Participant, Poll, PollStatus, Question, Recording, RoomId,
-    Timestamp, Whiteboard,
-};
-use crate::state::features::{captions, chat, files, whiteboards};
+use super::declarations;
+use crate::model::{MeetingId, Participant, Recording, RoomId, Timestamp};
 use crate::state::index::Index;
 use crate::state::{RecordingRejection, Rejection, State};
 
 /// Held entries can't be evicted, so a list rejects new entries once it reaches this multiple of its normal limit.
 pub(crate) const HELD_FACTOR: usize = 3;
 
+/// Whether holds cover a kind of content. If so, its entries are [`Recorded`].
+#[derive(Clone, Copy)]
+pub(crate) enum Hold {
+    Exempt,
+    /// The end of a hold repeats the erasure of each erased participant.
+    Covered,
+    /// Like `Covered`. The function then deletes what was kept of erased authors, and returns whether there was any.
+    CoveredWithAuthors(fn(&mut State, MeetingId) -> bool),
+}
+
 /// The room and the time span of a recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Coverage {
-    room: Option<RoomId>,
+    pub(crate) room: Option<RoomId>,
     from: Timestamp,
     /// The end of the recording; `None` while it is running.
     to: Option<Timestamp>,
-    has_chat: bool,
+    pub(crate) has_chat: bool,
 }
 
 impl Coverage {
@@ -35,7 +42,7 @@ impl Coverage {
         recording.is_held.then(|| Self::of(recording))
     }
 
-    fn overlaps(self, from: Timestamp, to: Option<Timestamp>) -> bool {
+    pub(crate) fn overlaps(self, from: Timestamp, to: Option<Timestamp>) -> bool {
         self.to.is_none_or(|end| from <= end) && to.is_none_or(|to| to >= self.from)
     }
 }
@@ -48,38 +55,6 @@ pub trait Recorded {
     /// Whether the content belongs to the given recording, which must be from the same meeting.
     fn belongs_to(&self, recording: &Recording) -> bool {
         self.is_in(Coverage::of(recording))
-    }
-}
-
-impl Recorded for Message {
-    fn is_in(&self, coverage: Coverage) -> bool {
-        let is_public = self.is_visible_to(ChatReader { participant: None, room: coverage.room });
-        coverage.has_chat && is_public && coverage.overlaps(self.sent_at, Some(self.sent_at))
-    }
-}
-
-impl Recorded for Caption {
-    fn is_in(&self, coverage: Coverage) -> bool {
-        self.room == coverage.room && coverage.overlaps(self.start, Some(self.end))
-    }
-}
-
-impl Recorded for Poll {
-    fn is_in(&self, coverage: Coverage) -> bool {
-        self.status != PollStatus::Draft && self.opened_at.is_some_and(|from| coverage.overlaps(from, self.closed_at))
-    }
-}
-
-impl Recorded for Question {
-    fn is_in(&self, coverage: Coverage) -> bool {
-        coverage.overlaps(self.asked_at, Some(self.asked_at))
-    }
-}
-
-impl Recorded for Whiteboard {
-    /// Whether the whiteboard is covered. Annotations never are, because they end with the screen share.
-    fn is_in(&self, coverage: Coverage) -> bool {
-        self.annotates.is_none() && self.room == coverage.room && coverage.overlaps(self.created_at, None)
     }
 }
 
@@ -119,12 +94,6 @@ impl State {
         if self.is_frozen(meeting, item) { Err(RecordingRejection::Held.into()) } else { Ok(()) }
     }
 
-    /// Whether a file is in a message, or on a whiteboard, that belongs to a held recording.
-    pub(crate) fn is_file_held(&self, &File { meeting, message, whiteboard, .. }: &File) -> bool {
-        message.and_then(|sequence| self.message_at(meeting, sequence)).is_some_and(|one| self.is_held(meeting, one))
-            || whiteboard.and_then(|id| self.whiteboard(meeting, id)).is_some_and(|one| self.is_held(meeting, one))
-    }
-
     /// Recomputes the evictable entries of a meeting after one of its holds has changed.
     pub(crate) fn index_holds(&mut self, meeting: MeetingId) {
         let mut shares = self.index.shares.clone();
@@ -136,13 +105,18 @@ impl State {
     pub(crate) fn erase_released(&mut self, meeting: MeetingId) {
         let erased: Vec<Participant> = self.participants(meeting).filter(|one| one.is_erased).cloned().collect();
         for participant in &erased {
-            for hooks in [chat::HOOKS, files::HOOKS, whiteboards::HOOKS, captions::HOOKS] {
-                (hooks.erase_participant)(self, participant);
+            for kind in declarations().filter(|kind| !matches!(kind.hold, Hold::Exempt)) {
+                (kind.erasure.participant)(self, participant);
+                (kind.erasure.unlink)(self, participant);
             }
-            self.delete_questions_of(meeting, participant.id);
         }
-        let had_decks = self.erase_released_decks(meeting);
-        if self.erase_texts_of_polls(meeting) || had_decks || !erased.is_empty() {
+        let mut has_erased = !erased.is_empty();
+        for kind in declarations().rev() {
+            if let Hold::CoveredWithAuthors(erase) = kind.hold {
+                has_erased |= erase(self, meeting);
+            }
+        }
+        if has_erased {
             self.forgot_at = self.revision;
         }
     }
