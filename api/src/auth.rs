@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod calendar_feed;
 mod claims;
 mod code;
+pub mod credential;
 mod file_link;
 mod guest;
 mod invitation;
@@ -66,7 +67,7 @@ pub use saml::{SamlAttributes, SamlFailure, SamlMetadata, SamlProvider, SamlRegi
 pub(crate) use sign_in_flow::SignInFlow;
 pub use signing_secrets::SigningSecrets;
 pub use ticket::Ticket;
-pub(crate) use token::{AccountToken, DEFAULT_TENANT, SessionToken, VerifiedToken, expiry};
+pub(crate) use token::{AccountToken, DEFAULT_TENANT, Session, SessionToken, VerifiedToken, expiry};
 pub use token::{Grant, Owner, TokenError, TokenKeys, Tokens};
 pub(crate) use user::GUEST;
 pub use user::{ADMIN, User};

@@ -4,6 +4,7 @@
 #![expect(clippy::print_stdout, reason = "the number of checks is part of the result")]
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod credentials;
 mod occurrences;
 mod periods;
 mod policies;

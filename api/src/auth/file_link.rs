@@ -6,59 +6,38 @@ use std::time::Duration;
 use plenary_directory::model::{FileId, MeetingId, ParticipantId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::token::{FILE_AUDIENCE, TokenError, Tokens, expiry};
+use super::credential::Kind;
+use super::token::{TokenError, Tokens, expiry};
 
 /// How long a link is valid.
 pub(super) const LIFETIME: Duration = Duration::from_mins(5);
 
 /// The claims of a download link.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct FileLink {
     pub(crate) meeting: MeetingId,
     pub(crate) file: FileId,
     /// The participant who requested it; `None` if they have never joined.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) participant: Option<ParticipantId>,
     /// Whether the requester was allowed to read public messages in all rooms.
+    #[serde(default)]
     pub(crate) is_host: bool,
     /// [`plenary_directory::model::Account::password_revision`], if the requester has an account on this cluster and
     /// has never joined.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) account: Option<u64>,
-}
-
-#[derive(Clone, Serialize, Deserialize)]
-struct FileClaims {
-    meeting: MeetingId,
-    file: FileId,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    participant: Option<ParticipantId>,
-    #[serde(default)]
-    is_host: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    account: Option<u64>,
-    aud: String,
-    exp: i64,
 }
 
 impl Tokens {
     /// Issues the key for a download link, and returns it with its expiry time.
     pub(crate) fn issue_file_link(&self, link: FileLink, now: Timestamp) -> Result<(String, Timestamp), TokenError> {
-        let FileLink { meeting, file, participant, is_host, account } = link;
         let exp = expiry(now, LIFETIME);
-        let key = self.sign(&FileClaims {
-            meeting,
-            file,
-            participant,
-            is_host,
-            account,
-            aud: FILE_AUDIENCE.to_owned(),
-            exp,
-        })?;
-        Ok((key, Timestamp::from_millis(exp * 1000)))
+        Ok((self.sign(Kind::FileLink, &link, Some(exp))?, Timestamp::from_millis(exp * 1000)))
     }
 
     pub(crate) fn verify_file_link(&self, key: &str) -> Result<FileLink, TokenError> {
-        let FileClaims { meeting, file, participant, is_host, account, .. } = self.file.verify(key)?;
-        Ok(FileLink { meeting, file, participant, is_host, account })
+        self.open(Kind::FileLink, key)
     }
 }
 

@@ -12,6 +12,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::{Invitation, InvitationId, TenantId, Timestamp};
 use uuid::Uuid;
 
+use super::credential::Kind;
 use super::key::hash;
 use super::token::Tokens;
 
@@ -92,15 +93,15 @@ pub(crate) fn parse(secret: &str) -> Option<InvitationId> {
 impl Tokens {
     /// The path of an invitation's signed link.
     pub(crate) fn invitation_path(&self, invitation: InvitationId) -> String {
-        format!("{PATH}{}", signed_secret(&self.keys.borrow().invitations[0], invitation))
+        format!("{PATH}{}", signed_secret(&self.keys.borrow().of(Kind::AccountInvitation)[0], invitation))
     }
 
-    /// Whether the secret belongs to the invitation and the invitation has not expired.
-    pub(crate) fn accepts(&self, invitation: &Invitation, secret: &str, now: Timestamp) -> bool {
+    /// Whether the secret belongs to the invitation.
+    pub(crate) fn accepts(&self, invitation: &Invitation, secret: &str) -> bool {
         let keys = self.keys.borrow();
-        let signed = keys.invitations.iter().map(|key| hash(&signed_secret(key, invitation.id)));
+        let signed = keys.of(Kind::AccountInvitation).iter().map(|key| hash(&signed_secret(key, invitation.id)));
         let mut digests = std::iter::once(invitation.digest).chain(signed);
-        invitation.expires_at > now && digests.any(|digest| verify_slices_are_equal(&hash(secret), &digest).is_ok())
+        digests.any(|digest| verify_slices_are_equal(&hash(secret), &digest).is_ok())
     }
 }
 
@@ -114,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_invitation_accepts_only_its_secret_until_it_expires() {
+    fn an_invitation_accepts_only_its_secret() {
         let now = Timestamp::from_millis(5_000);
         let new = || invite("campus".parse().unwrap(), None, None, invited_until(now)).unwrap();
         let ((invitation, path), (_, other)) = (new(), new());
@@ -133,11 +134,11 @@ mod tests {
         }
         assert_eq!(parse(secret), Some(invitation.id));
         let (tokens, foreign) = (Tokens::new(b"this cluster"), Tokens::new(b"another cluster"));
-        let accepts = |path: &str, now| tokens.accepts(&invitation, &secret_in(path), now);
+        let accepts = |path: &str| tokens.accepts(&invitation, &secret_in(path));
         for own in [&path, &tokens.invitation_path(invitation.id)] {
-            assert!(accepts(own, now) && !accepts(own, invitation.expires_at));
+            assert!(accepts(own));
         }
-        assert!(!accepts(&other, now) && !accepts(&foreign.invitation_path(invitation.id), now));
+        assert!(!accepts(&other) && !accepts(&foreign.invitation_path(invitation.id)));
         assert_eq!(parse("nonsense"), None);
     }
 

@@ -5,8 +5,10 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use plenary_directory::model::{ApiKey, KeyId, Timestamp};
+use plenary_directory::model::{ApiKey, KeyId, Meeting, Timestamp};
+use plenary_directory::state::State;
 
+use super::credential::Credential;
 use super::token::TokenError;
 use super::user::User;
 
@@ -29,12 +31,19 @@ pub(crate) fn parse(text: &str) -> Option<(KeyId, &str)> {
 }
 
 /// Checks the secret of an API key and returns the user that the key acts as.
-pub(crate) fn verify(key: &ApiKey, secret: &str, now: Timestamp) -> Result<User, TokenError> {
+pub(crate) fn verify(key: &ApiKey, secret: &str) -> Result<User, TokenError> {
     verify_slices_are_equal(&hash(secret), &key.digest).map_err(|_| TokenError::Invalid)?;
-    if key.expires_at.is_some_and(|end| end <= now) {
-        return Err(TokenError::Expired);
-    }
     Ok(key.into())
+}
+
+/// Whether a key still works, for what was obtained with it.
+pub(super) fn is_usable(state: &State, key: KeyId, now: Timestamp) -> bool {
+    state.key(key).is_some_and(|key| Credential::ApiKey(key).check(state, now).is_ok())
+}
+
+/// Whether the application that has created a meeting still has a key that works.
+pub(super) fn has_usable_key(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
+    state.keys_of(&meeting.tenant, &meeting.creator).any(|key| is_usable(state, key.id, now))
 }
 
 pub(super) fn hash(secret: &str) -> [u8; 32] {

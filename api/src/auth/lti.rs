@@ -14,8 +14,9 @@ use serde_json::json;
 
 use super::SignInFlow;
 use super::claims::{self, Claims, fault};
+use super::credential::Kind;
 use super::issuer::check_times;
-use super::token::{SIGN_IN_AUDIENCE, TokenError, Tokens, expiry};
+use super::token::{TokenError, Tokens, expiry};
 pub(crate) use keys::PlatformKeys;
 
 const CLAIM_PREFIX: &str = "https://purl.imsglobal.org/spec/lti/claim/";
@@ -81,11 +82,15 @@ pub(crate) struct Login {
 pub(crate) struct Launch {
     pub(crate) key: KeyId,
     pub(crate) room: String,
+    /// The hash of the course's id. Absent if the platform sent none, and in tokens of version 0.5.
+    pub(crate) context: Option<String>,
     pub(crate) title: Option<String>,
     /// The user's id within the key's application.
     pub(crate) user: String,
     pub(crate) name: Option<String>,
     pub(crate) is_instructor: bool,
+    /// The log index at which it was accepted. Absent in tokens of version 0.5.
+    pub(crate) revision: Option<u64>,
 }
 
 impl Launch {
@@ -115,10 +120,12 @@ impl Launch {
         Ok(Self {
             key: login.key,
             room: format!("lti-{}", hash(&[issuer, &deployment, &link], 16)),
+            context: claims::id(claims, &lti("context.id")).ok().flatten().map(|id| hash(&[&id], 16)),
             title: label(claims, &[&lti("resource_link.title")]).or_else(|| label(claims, &[&lti("context.title")])),
             user: format!("{}:{subject}", hash(&[issuer], 6)),
             name: label(claims, &["name"]).or_else(|| label(claims, &["given_name", "family_name"])),
             is_instructor: claims::list(claims, &lti("roles"))?.iter().any(|role| role == INSTRUCTOR),
+            revision: None,
         })
     }
 }
@@ -159,20 +166,18 @@ pub(crate) enum LtiToken {
 #[derive(Clone, Serialize, Deserialize)]
 struct LtiClaims {
     lti: LtiToken,
-    aud: String,
-    exp: i64,
 }
 
 impl Tokens {
     pub(crate) fn issue_lti(&self, lti: LtiToken, now: Timestamp) -> Result<String, TokenError> {
-        let lifetime = match lti {
-            LtiToken::Login(_) => SignInFlow::LIFETIME,
-            LtiToken::Launch(_) => LAUNCH_LIFETIME,
+        let (kind, lifetime) = match lti {
+            LtiToken::Login(_) => (Kind::LtiLogin, SignInFlow::LIFETIME),
+            LtiToken::Launch(_) => (Kind::LtiPage, LAUNCH_LIFETIME),
         };
-        self.sign(&LtiClaims { lti, aud: SIGN_IN_AUDIENCE.to_owned(), exp: expiry(now, lifetime) })
+        self.sign(kind, &LtiClaims { lti }, Some(expiry(now, lifetime)))
     }
 
     pub(crate) fn verify_lti(&self, token: &str) -> Option<LtiToken> {
-        self.sign_in.verify::<LtiClaims>(token).ok().map(|claims| claims.lti)
+        self.open::<LtiClaims>(Kind::LtiPage, token).ok().map(|claims| claims.lti)
     }
 }

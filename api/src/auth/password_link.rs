@@ -8,6 +8,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::Meeting;
 
+use super::credential::Kind;
 use super::token::Tokens;
 
 /// Domain separation from the invitations to create an account, which have the same keys.
@@ -24,13 +25,13 @@ pub(crate) const fn is_password_link(invitation: &str) -> bool {
 impl Tokens {
     /// The secret of a meeting's current link. `None` if it has no password.
     pub(crate) fn password_link(&self, meeting: &Meeting) -> Option<String> {
-        secret(&self.keys.borrow().invitations[0], meeting)
+        secret(&self.keys.borrow().of(Kind::PasswordLink)[0], meeting)
     }
 
     /// Whether `invitation` is the secret of the meeting's current link.
-    pub(crate) fn passes_password(&self, meeting: &Meeting, invitation: &str) -> bool {
+    pub(super) fn is_password_link_of(&self, meeting: &Meeting, invitation: &str) -> bool {
         let keys = self.keys.borrow();
-        let mut secrets = keys.invitations.iter().filter_map(|key| secret(key, meeting));
+        let mut secrets = keys.of(Kind::PasswordLink).iter().filter_map(|key| secret(key, meeting));
         secrets.any(|secret| verify_slices_are_equal(secret.as_bytes(), invitation.as_bytes()).is_ok())
     }
 }

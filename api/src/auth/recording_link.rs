@@ -4,9 +4,10 @@
 use plenary_directory::model::{MeetingId, RecordingId, Timestamp};
 use serde::{Deserialize, Serialize};
 
+use super::credential::Kind;
 use super::file_link::LIFETIME;
 use super::recordings::Watcher;
-use super::token::{RECORDING_AUDIENCE, TokenError, Tokens, expiry};
+use super::token::{TokenError, Tokens, expiry};
 
 /// The claims of a link. It works only while its owner may see the recording.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,22 +19,14 @@ pub(crate) struct RecordingLink {
     pub(crate) watcher: Watcher,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-struct RecordingClaims {
-    #[serde(flatten)]
-    link: RecordingLink,
-    aud: String,
-    exp: i64,
-}
-
 impl Tokens {
     /// Issues the key of a link.
-    pub(crate) fn issue_recording_link(&self, link: RecordingLink, now: Timestamp) -> Result<String, TokenError> {
-        self.sign(&RecordingClaims { link, aud: RECORDING_AUDIENCE.to_owned(), exp: expiry(now, LIFETIME) })
+    pub(crate) fn issue_recording_link(&self, link: &RecordingLink, now: Timestamp) -> Result<String, TokenError> {
+        self.sign(Kind::RecordingLink, link, Some(expiry(now, LIFETIME)))
     }
 
     pub(crate) fn verify_recording_link(&self, key: &str) -> Result<RecordingLink, TokenError> {
-        self.recording.verify(key).map(|RecordingClaims { link, .. }| link)
+        self.open(Kind::RecordingLink, key)
     }
 }
 
@@ -57,11 +50,11 @@ mod tests {
             let (meeting, recording) = (MeetingId::from_uuid(id), RecordingId::from_uuid(id));
             let link = RecordingLink { meeting, recording, file: "chat.txt".to_owned(), watcher };
             let now = Clock::system().now();
-            let key = tokens.issue_recording_link(link.clone(), now).unwrap();
+            let key = tokens.issue_recording_link(&link, now).unwrap();
             assert_eq!(tokens.verify_recording_link(&key), Ok(link.clone()));
             assert_eq!(tokens.verify_file_link(&key), Err(TokenError::Invalid));
             let old = Timestamp::from_millis(now.millis() - 6 * 60_000);
-            let key = tokens.issue_recording_link(link, old).unwrap();
+            let key = tokens.issue_recording_link(&link, old).unwrap();
             assert_eq!(tokens.verify_recording_link(&key), Err(TokenError::Expired));
         }
     }

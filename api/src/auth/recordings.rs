@@ -7,6 +7,7 @@ use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
 use super::ADMIN;
+use super::credential::Subject;
 
 /// A caller who requests the recordings of a meeting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,7 +25,7 @@ pub(crate) enum Watcher {
     /// [`plenary_directory::model::RecordingShare::revision`].
     Shared(u64),
     /// A caller with a learning platform's [link](super::playback_link) to one recording.
-    Platform { recording: RecordingId, is_host: bool },
+    Platform { recording: RecordingId, is_host: bool, holder: Option<Subject> },
     /// An administrator of the tenant.
     Administrator {
         /// [`plenary_directory::model::Account::password_revision`] if they have an account on this cluster. It is
@@ -68,7 +69,7 @@ impl Watcher {
         // A hold postpones erasures. People who asked for one must not be shown to others in the meantime.
         let awaits_erasure = recording.is_held && state.erasures(recording).next().is_some();
         match self {
-            Self::Platform { recording: id, is_host } => {
+            Self::Platform { recording: id, is_host, .. } => {
                 let meeting = state.meeting(recording.meeting).filter(|_| id == recording.id && !awaits_erasure)?;
                 // The link can be forwarded, and a host has released each person's tracks only to those who attended.
                 let published = state.attendee_access(recording, meeting).min(RecordingAccess::Download);
@@ -101,6 +102,11 @@ impl Watcher {
     /// Whether the caller sees the recording only because it is shared.
     pub(crate) const fn is_by_share(self) -> bool {
         matches!(self, Self::Shared(_) | Self::Platform { .. })
+    }
+
+    /// The instructor whose playback link the caller has.
+    pub(super) const fn subject(self) -> Option<Subject> {
+        if let Self::Platform { holder, .. } = self { holder } else { None }
     }
 
     /// The caller's participant id, if they have a participant record.

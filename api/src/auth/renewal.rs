@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{MeetingStatus, Participant, ParticipantStatus, Timestamp, UserKind};
+use plenary_directory::model::{KeyId, MeetingStatus, Participant, ParticipantStatus, Timestamp, UserKind};
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
 
+use super::credential::{Credential, End};
+use super::key::is_usable;
 use super::token::{Grant, expiry};
 
 /// How long a room token stays renewable after its holder last took part. Long enough to play any recording.
@@ -22,19 +24,26 @@ pub struct Renewal {
     /// [`Participant::removals`] when the participant joined.
     #[serde(default)]
     pub removals: u32,
+    /// The API key with which the participant joined, or which made their join link.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<KeyId>,
 }
 
 impl Grant {
-    /// Restarts the grant's renewal period at `now`. Used when the participant joins or is taking part.
+    /// The ends after which a viewer can simply join again. [`Self::check_person`] reports the others.
+    pub(super) const VIEWER_REVOCATIONS: [End; 2] = [End::PasswordChange, End::KeyRevocation];
+
+    /// Starts the renewal period of a participant who has just joined.
+    pub(crate) fn joined(self, state: &State, now: Timestamp, key: Option<KeyId>) -> Self {
+        let (until, password_revision) = (expiry(now, RENEWAL_PERIOD), self.credential_revision(state));
+        let removals = self.record(state).map_or(0, |record| record.removals);
+        Self { renewal: Some(Renewal { until, password_revision, removals, key }), ..self }
+    }
+
+    /// Restarts the grant's renewal period at `now`. Used while the participant is taking part.
     pub(crate) fn extended(self, state: &State, now: Timestamp) -> Self {
-        let until = expiry(now, RENEWAL_PERIOD);
-        let first = || Renewal {
-            until,
-            password_revision: self.credential_revision(state),
-            removals: self.record(state).map_or(0, |record| record.removals),
-        };
-        let renewal = self.renewal.map_or_else(first, |renewal| Renewal { until, ..renewal });
-        Self { renewal: Some(renewal), ..self }
+        let Some(renewal) = self.renewal else { return self.joined(state, now, None) };
+        Self { renewal: Some(Renewal { until: expiry(now, RENEWAL_PERIOD), ..renewal }), ..self }
     }
 
     /// The grant for the next token of a caller who presents only the previous token. `None` once the renewal period
@@ -51,30 +60,26 @@ impl Grant {
         }
     }
 
-    /// Whether the token is revoked although its participant still belongs to the meeting: it was issued before a
-    /// removal, the account was deleted or disabled, or the password changed. A password change does not revoke the
-    /// token of a participant who is still in the call.
+    /// Whether the token has ended although its holder may still belong to the meeting, and can join again.
     pub(crate) fn is_revoked(&self, state: &State) -> bool {
         if self.audience {
-            return self.owner.as_ref().is_some_and(|owner| owner.has_new_password(state));
+            let Some(meeting) = state.meeting(self.meeting) else { return false };
+            let token = Credential::ViewerToken(self, self.owner.as_deref(), meeting);
+            return Self::VIEWER_REVOCATIONS.into_iter().any(|end| token.has_ended(end, state, state.now()));
         }
         let Some(record) = state.participant(self.meeting, self.participant) else { return false };
-        let was_removed_since = self.predates_removal_of(record);
-        match record.status {
-            // Tokens of these participants are rejected elsewhere, with a more specific error.
-            ParticipantStatus::Removed | ParticipantStatus::Invited => false,
-            ParticipantStatus::Left if record.was_removed => false,
-            ParticipantStatus::Connected | ParticipantStatus::Reconnecting => was_removed_since,
-            ParticipantStatus::Joining | ParticipantStatus::Waiting | ParticipantStatus::Left => {
-                was_removed_since || state.has_participant_lost_access(record) || self.has_lost_account(state, record)
-            }
-        }
+        // Tokens of these participants are rejected elsewhere, with a more specific error.
+        let is_out = matches!(record.status, ParticipantStatus::Removed | ParticipantStatus::Invited)
+            || record.status == ParticipantStatus::Left && record.was_removed;
+        !is_out && Credential::RoomToken(self, record).check(state, state.now()).is_err()
     }
 
     /// The message for a token that [is revoked](Self::is_revoked).
     pub(crate) fn revocation(&self, state: &State) -> &'static str {
         if state.participant(self.meeting, self.participant).is_some_and(|record| self.predates_removal_of(record)) {
             "this room token was revoked when a host removed you: join again for a new one"
+        } else if self.has_lost_key(state, state.now()) {
+            "this room token was revoked together with the application's key: get a new link or key, and join again"
         } else {
             "this room token was revoked together with your sign-in: sign in and join again for a new one"
         }
@@ -92,7 +97,11 @@ impl Grant {
         self.renewal.is_some_and(|renewal| renewal.removals < record.removals)
     }
 
-    fn has_lost_account(&self, state: &State, record: &Participant) -> bool {
+    pub(super) fn has_lost_key(&self, state: &State, now: Timestamp) -> bool {
+        self.renewal.and_then(|renewal| renewal.key).is_some_and(|key| !is_usable(state, key, now))
+    }
+
+    pub(super) fn has_lost_account(&self, state: &State, record: &Participant) -> bool {
         let current = self.credential_revision(state);
         match self.renewal {
             // Compare revisions only once this node has caught up with the password that the token refers to.

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Account, KeyId, SubjectId, TenantId, Timestamp, UserId};
+use plenary_directory::model::{Account, KeyId, TenantId, Timestamp, UserId};
 use serde::{Deserialize, Serialize};
 
-use super::token::{RESET_AUDIENCE, TokenError, Tokens, expiry};
+use super::credential::{Kind, Subject};
+use super::token::{TokenError, Tokens, expiry};
 
 /// The lifetime of a link that an administrator or operator has to pass on themselves.
 pub(crate) const HANDED_LINK_LIFETIME: Duration = Duration::from_hours(24);
@@ -27,7 +28,7 @@ pub(crate) struct ResetLink {
     /// The audit subject of the link's creator, with or without an account, and the log index of its creation. The
     /// link works only until they are demoted, disabled or erased.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) maker: Option<(SubjectId, u64)>,
+    pub(crate) maker: Option<Subject>,
 }
 
 impl ResetLink {
@@ -41,8 +42,6 @@ impl ResetLink {
 #[derive(Clone, Serialize, Deserialize)]
 struct ResetClaims {
     link: ResetLink,
-    aud: String,
-    exp: i64,
 }
 
 impl Tokens {
@@ -66,11 +65,11 @@ impl Tokens {
         lifetime: Duration,
     ) -> Result<(String, Timestamp), TokenError> {
         let exp = expiry(now, lifetime);
-        let token = self.sign(&ResetClaims { link, aud: RESET_AUDIENCE.to_owned(), exp })?;
+        let token = self.sign(Kind::ResetLink, &ResetClaims { link }, Some(exp))?;
         Ok((format!("/reset#{token}"), Timestamp::from_millis(exp * 1000)))
     }
 
     pub(crate) fn verify_reset_link(&self, token: &str) -> Result<ResetLink, TokenError> {
-        self.reset.verify::<ResetClaims>(token).map(|claims| claims.link)
+        self.open::<ResetClaims>(Kind::ResetLink, token).map(|claims| claims.link)
     }
 }

@@ -5,8 +5,9 @@ use std::time::Duration;
 use plenary_directory::model::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use super::credential::Kind;
 use super::provider::Challenge;
-use super::token::{SIGN_IN_AUDIENCE, TokenError, Tokens, expiry};
+use super::token::{TokenError, Tokens, expiry};
 
 /// What the start of a sign-in passes to its end.
 #[derive(Clone, Serialize, Deserialize)]
@@ -26,16 +27,14 @@ impl SignInFlow {
 #[derive(Clone, Serialize, Deserialize)]
 struct FlowClaims {
     flow: SignInFlow,
-    aud: String,
-    exp: i64,
 }
 
 impl Tokens {
     pub(crate) fn issue_sign_in_flow(&self, flow: SignInFlow, now: Timestamp) -> Result<String, TokenError> {
-        self.sign(&FlowClaims { flow, aud: SIGN_IN_AUDIENCE.to_owned(), exp: expiry(now, SignInFlow::LIFETIME) })
+        self.sign(Kind::SignInFlow, &FlowClaims { flow }, Some(expiry(now, SignInFlow::LIFETIME)))
     }
 
     pub(crate) fn verify_sign_in_flow(&self, token: &str) -> Result<SignInFlow, TokenError> {
-        self.sign_in.verify::<FlowClaims>(token).map(|claims| claims.flow)
+        self.open::<FlowClaims>(Kind::SignInFlow, token).map(|claims| claims.flow)
     }
 }

@@ -4,6 +4,7 @@ use aws_lc_rs::digest::{SHA256, digest};
 use plenary_directory::model::{Meeting, UserId, UserKind};
 use plenary_directory::state::{Principal, Rejection, Standing, State};
 
+use super::credential::{Credential, End};
 use super::{GUEST, Grant, Owner, User};
 use crate::input::address;
 
@@ -26,10 +27,7 @@ impl User {
             user_type: Some(GUEST.to_owned()),
             ..Self::new(UserId::of_address(address)?, meeting.tenant.clone())
         };
-        let has_account = state.participant_at(meeting.id, address).is_some_and(|record| record.account().is_some());
-        let standing = user.standing(state, meeting);
-        let is_known = standing.belongs() || standing.is_blocked();
-        (is_known && !has_account && !state.has_lost_access(&user.tenant, &user.id)).then_some(user)
+        Credential::MailLink(&user, meeting).check(state, state.now()).is_ok().then_some(user)
     }
 }
 
@@ -48,7 +46,7 @@ impl Owner {
         self.user.standing(state, meeting).with_pseudonyms(|| self.pseudonym.into_iter().collect())
     }
 
-    fn is_erased(&self, state: &State, meeting: &Meeting) -> bool {
+    pub(super) fn is_erased(&self, state: &State, meeting: &Meeting) -> bool {
         let User { tenant, id, .. } = &self.user;
         let is_listed = || {
             if id.kind() == UserKind::IntegrationUser {
@@ -65,16 +63,22 @@ impl Owner {
         self.account.is_some_and(|known_at| account().is_some_and(|account| account.password_revision > known_at))
     }
 
-    /// Whether the account or the emailed link with which they joined has ended since.
-    fn has_lost_credentials(&self, state: &State, meeting: &Meeting) -> bool {
+    pub(super) fn has_lost_account(&self, state: &State) -> bool {
+        let is_known = self.account.is_some_and(|known_at| state.revision() >= known_at);
+        is_known && state.account(&self.user.tenant, &self.user.id).is_none()
+    }
+
+    pub(super) fn was_disabled(&self, state: &State) -> bool {
         let User { tenant, id, .. } = &self.user;
         if id.address().is_some() {
-            return state.has_lost_access(tenant, id) || !self.standing(state, meeting).belongs();
+            return state.has_lost_access(tenant, id);
         }
-        self.account.is_some_and(|known_at| state.revision() >= known_at) && state.account(tenant, id).is_none()
-            || self.is_erased(state, meeting)
-            || state.is_disabled(tenant, id)
-            || state.disabled_at(tenant, id) > self.disabled_at
+        state.is_disabled(tenant, id) || state.disabled_at(tenant, id) > self.disabled_at
+    }
+
+    /// Whether they came with the link in an email, and no longer belong to the meeting.
+    pub(super) fn has_lost_invitation(&self, state: &State, meeting: &Meeting) -> bool {
+        self.user.id.address().is_some() && !self.standing(state, meeting).belongs()
     }
 }
 
@@ -105,20 +109,19 @@ impl Grant {
 
     /// Checks that the person behind an [indirect](Self::is_indirect) client may still use it.
     pub(crate) fn check_person(&self, state: &State, meeting: &Meeting) -> Result<(), Rejection> {
-        if self.owner.as_ref().is_some_and(|owner| owner.has_lost_credentials(state, meeting)) {
-            return Err(Rejection::ParticipantRemoved);
-        }
         if !self.audience {
-            return self.owner.as_ref().map_or(Ok(()), |owner| owner.standing(state, meeting).check_device());
+            let Some(owner) = &self.owner else { return Ok(()) };
+            let checked = Credential::DeviceToken(owner, meeting).check(state, state.now());
+            checked.map_err(|_| Rejection::ParticipantRemoved)?;
+            return owner.standing(state, meeting).check_device();
         }
-        let standing = self.standing(state, meeting);
-        if standing.is_blocked() || standing.record().is_some_and(|record| self.predates_removal_of(record)) {
-            return Err(Rejection::ParticipantRemoved);
+        let token = Credential::ViewerToken(self, self.owner.as_deref(), meeting);
+        if let Some(end) = token.ends(state, state.now()).find(|end| !Self::VIEWER_REVOCATIONS.contains(end)) {
+            let is_over = end == End::NextOccurrence;
+            return Err(if is_over { Rejection::ParticipantNotFound } else { Rejection::ParticipantRemoved });
         }
-        if self.occurrence.is_some_and(|occurrence| occurrence != meeting.occurrence) {
-            return Err(Rejection::ParticipantNotFound);
-        }
-        standing.check_viewer(self.inside, self.password.is_none_or(|given| given == password_version(meeting)))
+        let has_password = self.password.is_none_or(|given| given == password_version(meeting));
+        self.standing(state, meeting).check_viewer(self.inside, has_password)
     }
 }
 

@@ -4,12 +4,14 @@
 use plenary_directory::model::{NodeId, SessionId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::token::{Grant, RoomClaims, TICKET_AUDIENCE, TokenError, Tokens};
+use super::credential::Kind;
+use super::token::{Grant, ROOM_LIFETIME, TokenError, Tokens, expiry};
 
 /// The content of a ticket.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ticket {
     /// The content of the client's room token.
+    #[serde(flatten)]
     pub grant: Grant,
     /// The session that the client can resume.
     pub session: SessionId,
@@ -19,24 +21,13 @@ pub struct Ticket {
     pub node_epoch: u64,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-struct TicketClaims {
-    #[serde(flatten)]
-    room: RoomClaims,
-    session: SessionId,
-    node: NodeId,
-    node_epoch: u64,
-}
-
 impl Tokens {
     /// Issues a ticket that expires ten minutes after `now`.
     ///
     /// # Errors
     /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
     pub fn issue_ticket(&self, ticket: &Ticket, now: Timestamp) -> Result<String, TokenError> {
-        let Ticket { grant, session, node, node_epoch } = ticket;
-        let room = RoomClaims::new(grant, TICKET_AUDIENCE, now);
-        self.sign(&TicketClaims { room, session: *session, node: *node, node_epoch: *node_epoch })
+        self.sign(Kind::Ticket, ticket, Some(expiry(now, ROOM_LIFETIME)))
     }
 
     /// Verifies a ticket.
@@ -44,8 +35,7 @@ impl Tokens {
     /// # Errors
     /// [`TokenError`] if it is not a ticket of this cluster, or it has expired.
     pub fn verify_ticket(&self, ticket: &str) -> Result<Ticket, TokenError> {
-        let TicketClaims { room, session, node, node_epoch } = self.ticket.verify(ticket)?;
-        Ok(Ticket { grant: room.into(), session, node, node_epoch })
+        self.open(Kind::Ticket, ticket)
     }
 }
 

@@ -1,10 +1,7 @@
 //! JSON Web Tokens.
 //!
-//! **User tokens** are issued by this cluster (audience `plenary-user`) or by a configured [`Issuer`]. Each issuer has
-//! its own key and exactly one accepted algorithm. **Room tokens** (audience `plenary-room`) are issued by this
-//! cluster only. They allow one participant to open sessions in one meeting, and expire after ten minutes.
-//! **Invitation tokens** (audience `plenary-invited`) are part of the links in emails and name the invited email
-//! address. No type of token is accepted in place of another.
+//! This cluster signs those of the kinds that declare an audience, and accepts no kind in place of one with another
+//! audience. User tokens can also come from a configured [`Issuer`], which has its own key and exactly one algorithm.
 
 mod activity;
 mod development;
@@ -20,31 +17,20 @@ use jsonwebtoken::{Algorithm, Header, Validation, decode, encode, get_current_ti
 use plenary_directory::clock::Clock;
 use plenary_directory::model::{MeetingId, Pseudonym, TenantId, Timestamp, UserId};
 use plenary_directory::state::UserSession;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use uuid::Uuid;
 
+use super::credential::{Form, Kind};
 use super::issuer::Issuer;
 use super::mapping::Mapped;
 use super::user::User;
 pub use keys::TokenKeys;
-pub(super) use room::RoomClaims;
 pub use room::{Grant, Owner};
 
-const USER_AUDIENCE: &str = "plenary-user";
-const ROOM_AUDIENCE: &str = "plenary-room";
-const INVITED_AUDIENCE: &str = "plenary-invited";
-pub(super) const SIGN_IN_AUDIENCE: &str = "plenary-sign-in";
-pub(super) const RESET_AUDIENCE: &str = "plenary-reset";
-pub(super) const TICKET_AUDIENCE: &str = "plenary-resume";
-pub(super) const FILE_AUDIENCE: &str = "plenary-file";
-pub(super) const RECORDING_AUDIENCE: &str = "plenary-recording";
-pub(super) const REJOIN_AUDIENCE: &str = "plenary-rejoin";
-pub(super) const JOIN_LINK_AUDIENCE: &str = "plenary-join-link";
-pub(super) const PLAYBACK_AUDIENCE: &str = "plenary-playback";
-
-/// The lifetime of a room token.
-const ROOM_LIFETIME: Duration = Duration::from_mins(10);
+/// The lifetime of a room token and of a ticket.
+pub(super) const ROOM_LIFETIME: Duration = Duration::from_mins(10);
 
 /// The tolerated clock difference between nodes, in seconds.
 const LEEWAY_SECONDS: u64 = 5;
@@ -104,9 +90,18 @@ pub(crate) enum VerifiedToken {
     /// The user data from a token of the identity provider with this issuer URL. The id may belong to somebody else.
     Provider(Mapped, String),
     /// A reference to an account on this cluster. The user data is in the account.
-    Account(AccountToken, UserSession),
+    Account(AccountToken, Session),
     /// The user data from a single sign-on. Erasure and a sign-out at the provider invalidate the token.
-    Session(User, SessionToken, UserSession),
+    Session(User, SessionToken, Session),
+}
+
+/// What the tokens of all sign-ins have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Session {
+    /// Identifies it for a sign-out.
+    pub(crate) key: UserSession,
+    /// When the token was issued, or last renewed for activity.
+    pub(crate) active_at: Timestamp,
 }
 
 /// What ties the token of a single sign-on to the directory.
@@ -131,28 +126,12 @@ pub(crate) struct AccountToken {
     pub(crate) password_revision: u64,
 }
 
-/// Verifies one type of token that this cluster issues.
-pub(super) struct Verifier {
-    keys: watch::Receiver<TokenKeys>,
-    /// The accepted algorithm and audience.
-    validation: Validation,
-    clock: Clock,
-}
-
 /// Issues and verifies tokens.
 pub struct Tokens {
     pub(super) keys: watch::Receiver<TokenKeys>,
-    user: Verifier,
-    room: Verifier,
-    pub(super) sign_in: Verifier,
-    pub(super) reset: Verifier,
-    pub(super) ticket: Verifier,
-    pub(super) file: Verifier,
-    pub(super) recording: Verifier,
-    pub(super) rejoin: Verifier,
-    pub(super) join_link: Verifier,
-    pub(super) playback: Verifier,
-    invited: Verifier,
+    /// The rules of each kind in [`Kind::ALL`]; `None` unless this cluster signs it.
+    validations: Vec<Option<Validation>>,
+    clock: Clock,
     issuers: Vec<Issuer>,
 }
 
@@ -200,7 +179,6 @@ struct UserClaims {
     /// [`UserSession::id`]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     session: Option<u64>,
-    aud: String,
     exp: i64,
 }
 
@@ -208,7 +186,15 @@ struct UserClaims {
 struct InvitedClaims {
     meeting: MeetingId,
     email: String,
-    aud: String,
+}
+
+#[derive(Serialize)]
+struct Envelope<'a, C> {
+    #[serde(flatten)]
+    claims: &'a C,
+    aud: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    exp: Option<i64>,
 }
 
 impl Tokens {
@@ -221,28 +207,8 @@ impl Tokens {
     /// Creates the token issuer and verifiers from keys that can be replaced at any time.
     #[must_use]
     pub fn with_keys(keys: &watch::Receiver<TokenKeys>) -> Self {
-        let verifier =
-            |audience| Verifier { keys: keys.clone(), validation: hs256_validation(audience), clock: Clock::system() };
-        let mut invited = verifier(INVITED_AUDIENCE);
-        // Invitation tokens have no expiry time. They stay valid while the invitation exists in the directory.
-        invited.validation.set_required_spec_claims(&["aud"]);
-        let mut playback = verifier(PLAYBACK_AUDIENCE);
-        playback.validation.set_required_spec_claims(&["aud"]);
-        Self {
-            keys: keys.clone(),
-            user: verifier(USER_AUDIENCE),
-            room: verifier(ROOM_AUDIENCE),
-            sign_in: verifier(SIGN_IN_AUDIENCE),
-            reset: verifier(RESET_AUDIENCE),
-            ticket: verifier(TICKET_AUDIENCE),
-            file: verifier(FILE_AUDIENCE),
-            recording: verifier(RECORDING_AUDIENCE),
-            rejoin: verifier(REJOIN_AUDIENCE),
-            join_link: verifier(JOIN_LINK_AUDIENCE),
-            playback,
-            invited,
-            issuers: Vec::new(),
-        }
+        let validations = Kind::ALL.iter().copied().map(validation_of).collect();
+        Self { keys: keys.clone(), validations, clock: Clock::system(), issuers: Vec::new() }
     }
 
     /// Notifies of changes to the keys from now on.
@@ -261,11 +227,7 @@ impl Tokens {
     /// Checks expiry against this clock instead of the system clock.
     #[must_use]
     pub fn with_clock(mut self, clock: &Clock) -> Self {
-        let Self { user, room, sign_in, reset, ticket, file, recording, rejoin, join_link, playback, invited, .. } =
-            &mut self;
-        for verifier in [user, room, sign_in, reset, ticket, file, recording, rejoin, join_link, playback, invited] {
-            verifier.clock = clock.clone();
-        }
+        self.clock = clock.clone();
         self.issuers = self.issuers.into_iter().map(|issuer| issuer.with_clock(clock.clone())).collect();
         self
     }
@@ -275,7 +237,8 @@ impl Tokens {
     /// # Errors
     /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
     pub fn issue_user(&self, user: &User, now: Timestamp, lifetime: Duration) -> Result<String, TokenError> {
-        self.sign(&UserClaims::of(user, expiry(now, lifetime)))
+        let kind = if user.is_cluster_guest() { Kind::GuestToken } else { Kind::UserToken };
+        self.sign(kind, &UserClaims::of(user, expiry(now, lifetime)), None)
     }
 
     /// Issues the token of a single sign-on.
@@ -287,14 +250,15 @@ impl Tokens {
         lifetime: Duration,
     ) -> Result<String, TokenError> {
         let (sign_in_revision, iat) = (Some(revision), Some(now.millis() / 1000));
-        self.sign(&UserClaims {
+        let claims = UserClaims {
             sign_in_revision,
             provider,
             labels,
             iat,
             session: Some(new_session_id()),
             ..UserClaims::of(user, expiry(now, lifetime))
-        })
+        };
+        self.sign(Kind::ProviderSession, &claims, None)
     }
 
     /// Issues a token for an account. It expires `lifetime` after `now`, or when the password changes or the account
@@ -305,16 +269,16 @@ impl Tokens {
         now: Timestamp,
         lifetime: Duration,
     ) -> Result<String, TokenError> {
-        self.sign(&UserClaims {
+        let claims = UserClaims {
             sub: Some(account.id.to_string()),
             campus_id: Some(account.tenant.clone()),
             password_revision: Some(account.password_revision),
             iat: Some(now.millis() / 1000),
             session: Some(new_session_id()),
-            aud: USER_AUDIENCE.to_owned(),
             exp: expiry(now, lifetime),
             ..UserClaims::default()
-        })
+        };
+        self.sign(Kind::AccountSession, &claims, None)
     }
 
     /// Returns the user of a token. Tokens for accounts and single sign-ons are rejected, because only the directory
@@ -331,7 +295,7 @@ impl Tokens {
 
     /// Verifies a user token of this cluster or of one of the issuers.
     pub(crate) fn verify(&self, token: &str) -> Result<VerifiedToken, TokenError> {
-        let mut fault = match self.user.verify::<UserClaims>(token) {
+        let mut fault = match self.open::<UserClaims>(Kind::UserToken, token) {
             Ok(claims) => return claims.into_verified(),
             Err(fault) => fault,
         };
@@ -372,27 +336,27 @@ impl Tokens {
     /// Issues the token for an invitation link. Holding it proves access to the invited mailbox.
     #[must_use]
     pub fn issue_invited(&self, meeting: MeetingId, email: &str) -> Option<String> {
-        let (email, aud) = (email.to_owned(), INVITED_AUDIENCE.to_owned());
-        self.sign(&InvitedClaims { meeting, email, aud }).ok()
+        self.sign(Kind::MailLink, &InvitedClaims { meeting, email: email.to_owned() }, None).ok()
     }
 
     /// Returns the invited email address if the token is valid for this meeting.
     pub(crate) fn verify_invited(&self, token: &str, meeting: MeetingId) -> Option<String> {
-        let claims: InvitedClaims = self.invited.verify(token).ok()?;
+        let claims: InvitedClaims = self.open(Kind::MailLink, token).ok()?;
         Some(claims.email).filter(|_| claims.meeting == meeting)
     }
 
-    pub(super) fn sign(&self, claims: &impl Serialize) -> Result<String, TokenError> {
-        encode(&Header::new(Algorithm::HS256), claims, &self.keys.borrow().signing).map_err(|_| TokenError::Invalid)
+    /// Signs a token. `exp` is its expiry time in seconds since 1970: `None` if `claims` have it, or there is none.
+    pub(super) fn sign(&self, kind: Kind, claims: &impl Serialize, exp: Option<i64>) -> Result<String, TokenError> {
+        let claims = Envelope { claims, aud: audience_of(kind).ok_or(TokenError::Invalid)?, exp };
+        encode(&Header::new(Algorithm::HS256), &claims, &self.keys.borrow().signing).map_err(|_| TokenError::Invalid)
     }
-}
 
-impl Verifier {
-    pub(super) fn verify<C: serde::de::DeserializeOwned + Clone>(&self, token: &str) -> Result<C, TokenError> {
+    /// Verifies a token's signature, audience and expiry time. Its other ends need the directory.
+    pub(super) fn open<C: DeserializeOwned + Clone>(&self, kind: Kind, token: &str) -> Result<C, TokenError> {
         if token.len() > MAX_TOKEN_BYTES {
             return Err(TokenError::Invalid);
         }
-        let validation = self.validation_now();
+        let validation = self.validation_now(self.validations[kind as usize].as_ref().ok_or(TokenError::Invalid)?);
         for key in &self.keys.borrow().accepted {
             match decode::<C>(token, key, &validation) {
                 Ok(data) => return Ok(data.claims),
@@ -405,12 +369,12 @@ impl Verifier {
 
     /// The validation rules, adjusted to the configured clock. `jsonwebtoken` always reads the system clock, so the
     /// offset between the two clocks is added.
-    fn validation_now(&self) -> Cow<'_, Validation> {
+    fn validation_now<'v>(&self, validation: &'v Validation) -> Cow<'v, Validation> {
         let (system, now) = (get_current_timestamp(), u64::try_from(self.clock.now().millis() / 1000).unwrap_or(0));
         if system.abs_diff(now) <= LEEWAY_SECONDS {
-            return Cow::Borrowed(&self.validation);
+            return Cow::Borrowed(validation);
         }
-        let mut validation = self.validation.clone();
+        let mut validation = validation.clone();
         validation.leeway = (validation.leeway + system.saturating_sub(now)).min(system);
         validation.reject_tokens_expiring_in_less_than = now.saturating_sub(system);
         Cow::Owned(validation)
@@ -420,8 +384,8 @@ impl Verifier {
 impl UserClaims {
     fn of(user: &User, exp: i64) -> Self {
         let User { id, tenant, name, email, other_emails, user_type, picture } = user.clone();
-        let (sub, campus_id, aud) = (Some(id.to_string()), Some(tenant), USER_AUDIENCE.to_owned());
-        Self { sub, campus_id, name, email, other_emails, user_type, picture, aud, exp, ..Self::default() }
+        let (sub, campus_id) = (Some(id.to_string()), Some(tenant));
+        Self { sub, campus_id, name, email, other_emails, user_type, picture, exp, ..Self::default() }
     }
 
     fn into_verified(self) -> Result<VerifiedToken, TokenError> {
@@ -429,7 +393,10 @@ impl UserClaims {
         let (provider, labels) = (self.provider.clone(), self.labels.clone());
         // Sign-ins of earlier versions have no id, but rarely the same expiry time.
         let id = self.session.unwrap_or_else(|| self.exp.cast_unsigned());
-        let session = UserSession { id, expires_at: Timestamp::from_millis(self.exp.saturating_mul(1000)) };
+        let time = |seconds: i64| Timestamp::from_millis(seconds.saturating_mul(1000));
+        // Single sign-ons of earlier versions have no `iat`.
+        let session =
+            Session { key: UserSession { id, expires_at: time(self.exp) }, active_at: time(self.iat.unwrap_or(0)) };
         let user = self.into_user()?;
         Ok(match revisions {
             (Some(password_revision), _) => {
@@ -461,14 +428,22 @@ fn new_session_id() -> u64 {
     Uuid::new_v4().as_u64_pair().0
 }
 
-/// Accepts only HS256, and requires `exp` and the audience.
-fn hs256_validation(audience: &str) -> Validation {
+const fn audience_of(kind: Kind) -> Option<&'static str> {
+    match kind.declaration().form {
+        Form::Signed(audience) | Form::Lasting(audience) => Some(audience),
+        Form::Derived(_) | Form::Stored | Form::Foreign => None,
+    }
+}
+
+/// Accepts only HS256 and the kind's audience.
+fn validation_of(kind: Kind) -> Option<Validation> {
     let mut validation = Validation::new(Algorithm::HS256);
-    validation.set_required_spec_claims(&["exp", "aud"]);
-    validation.set_audience(&[audience]);
+    validation.set_audience(&[audience_of(kind)?]);
+    let is_lasting = matches!(kind.declaration().form, Form::Lasting(_));
+    validation.set_required_spec_claims(if is_lasting { &["aud"][..] } else { &["exp", "aud"] });
     validation.leeway = LEEWAY_SECONDS;
     validation.validate_nbf = true;
-    validation
+    Some(validation)
 }
 
 pub(crate) fn expiry(now: Timestamp, lifetime: Duration) -> i64 {
@@ -515,7 +490,7 @@ mod tests {
             })),
             occurrence: Some(5),
             password: None,
-            renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1 }),
+            renewal: Some(crate::auth::Renewal { until: 9, password_revision: Some(7), removals: 1, key: None }),
         }
     }
 
@@ -570,7 +545,7 @@ mod tests {
     fn a_wrong_secret_algorithm_or_missing_claim_is_rejected() {
         let tokens = Tokens::new(SECRET);
         let exp = Clock::system().now().millis() / 1000 + 60;
-        let good = serde_json::json!({"sub": "ada", "aud": USER_AUDIENCE, "exp": exp});
+        let good = serde_json::json!({"sub": "ada", "aud": "plenary-user", "exp": exp});
         assert!(tokens.verify_user(&signed(Algorithm::HS256, SECRET, &good)).is_ok());
         assert_eq!(tokens.verify_user(&signed(Algorithm::HS256, b"another", &good)), Err(TokenError::Invalid));
         assert_eq!(tokens.verify_user(&signed(Algorithm::HS384, SECRET, &good)), Err(TokenError::Invalid));
@@ -592,7 +567,7 @@ mod tests {
     #[test]
     fn claims_have_the_documented_synonyms_and_defaults() {
         let exp = Clock::system().now().millis() / 1000 + 60;
-        let claims = serde_json::json!({"user_id": "u1", "userName": "Ada", "aud": USER_AUDIENCE, "exp": exp});
+        let claims = serde_json::json!({"user_id": "u1", "userName": "Ada", "aud": "plenary-user", "exp": exp});
         let user = Tokens::new(SECRET).verify_user(&signed(Algorithm::HS256, SECRET, &claims)).unwrap();
         assert_eq!((user.id.as_str(), user.tenant.as_str(), user.name.as_deref()), ("u1", "default", Some("Ada")));
     }

@@ -14,6 +14,7 @@ use plenary_directory::model::Timestamp;
 use plenary_protocol::IceServer;
 
 use super::TokenKeys;
+use super::credential::Kind;
 
 /// The lifetime of the credentials. An outside server keeps checking them for the whole connection (RFC 8656 §7.1).
 const LIFETIME: Duration = Duration::from_hours(24);
@@ -34,7 +35,7 @@ impl BuiltInTurn {
     #[must_use]
     pub fn server(&self, keys: &TokenKeys, user: &impl Display, now: Timestamp) -> IceServer {
         let username = username(user, now);
-        let credential = keys.turn.first().map(|key| password(key, &username));
+        let credential = keys.of(Kind::TurnPassword).first().map(|key| password(key, &username));
         IceServer { urls: vec![self.url.clone()], username: Some(username), credential }
     }
 
@@ -44,7 +45,7 @@ impl BuiltInTurn {
     pub fn passwords(keys: &TokenKeys, username: &str, now: Timestamp) -> Vec<String> {
         let expiry = username.split_once(':').and_then(|(expiry, _)| expiry.parse::<i64>().ok());
         let is_valid = expiry.is_some_and(|expiry| expiry > now.millis() / 1_000);
-        keys.turn.iter().filter(|_| is_valid).map(|key| password(key, username)).collect()
+        keys.of(Kind::TurnPassword).iter().filter(|_| is_valid).map(|key| password(key, username)).collect()
     }
 
     /// The participant or user for whom a user name was issued.

@@ -10,7 +10,7 @@ use plenary_directory::directory::Written;
 use plenary_directory::model::{
     ApiKey, LinkGrant, MeetingId, ParticipantId, Recording, Right, Role, Timestamp, UserId, UserKind,
 };
-use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection, Secret};
+use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection};
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;
@@ -18,15 +18,15 @@ use uuid::Uuid;
 
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
-use crate::auth::join_link::{LinkToken, is_usable};
-use crate::auth::playback_link::PlaybackLink;
+use crate::auth::credential::{Credential, End};
+use crate::auth::join_link::LinkToken;
+use crate::auth::playback_link::{Instructor, PlaybackLink};
 use crate::auth::{User, expiry};
 use crate::client_address::ClientAddress;
 use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::features::recordings::shares::LINK_PREFIX;
 use crate::features::recordings::view::page_url;
 use crate::http::origin::Site;
-use crate::http::policy::check_maker;
 use crate::http::problem::{Code, Problem};
 use crate::input::text;
 
@@ -81,23 +81,21 @@ pub(crate) struct JoinLink {
 
 /// The kinds of links to a recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Playback {
+pub(crate) enum Playback<'a> {
     /// For a platform that stores the link. It is temporary if the policy forbids public links.
     Permanent,
     Temporary,
-    /// Temporary, and also plays a recording that is not published.
-    ForHost,
+    /// Temporary, and also plays a recording that is not published, while this user has access.
+    ForHost(&'a UserId),
 }
 
 impl Integration {
     /// The caller has proved that the request comes from the key's owner.
     pub(crate) fn new(app: &App, key: &ApiKey, address: ClientAddress) -> Result<Self, Problem> {
-        let state = app.directory().read_local();
-        check_maker(&state, &key.tenant, Secret::ApiKey(key.id))?;
-        if !is_usable(&state, key, app.services.clock.now()) {
+        Credential::ApiKey(key).check(&app.directory().read_local(), app.services.clock.now()).map_err(|end| {
             let message = "this key has expired, or its application is disabled: ask an administrator for a new key";
-            return Err(Problem::new(Code::TokenExpired, message));
-        }
+            if end == End::Demotion { end.into() } else { Problem::new(Code::TokenExpired, message) }
+        })?;
         if key.user.kind() != UserKind::Integration {
             return Err(application_required());
         }
@@ -145,7 +143,7 @@ impl Integration {
             exp: expiry(app.services.clock.now(), request.lifetime),
         };
         let (expires_at, participant_id) = (link.expires_at(), link.participant);
-        let token = app.tokens.issue_join_link(link)?;
+        let token = app.tokens.issue_join_link(&link)?;
         let url = site.link(app, &format!("/m/{meeting}#link={token}"));
         Ok(JoinLink { url, token, expires_at, user_id, participant_id })
     }
@@ -167,12 +165,20 @@ impl Integration {
     }
 
     /// The player's page for a recording of one of the application's meetings.
-    pub(crate) fn playback_url(&self, app: &App, site: &Site, recording: &Recording, kind: Playback) -> String {
-        let is_permanent = kind == Playback::Permanent
-            && app.directory().read_local().has_right(&self.key.tenant, Some(&self.key.user), Right::SharePublicly);
+    pub(crate) fn playback_url(&self, app: &App, site: &Site, recording: &Recording, kind: Playback<'_>) -> String {
+        let (state, ApiKey { id: key, tenant, user: application, .. }) = (app.directory().read_local(), &self.key);
+        let is_permanent =
+            kind == Playback::Permanent && state.has_right(tenant, Some(application), Right::SharePublicly);
         let exp = (!is_permanent).then(|| expiry(app.services.clock.now(), SESSION_LIFETIME));
-        let link = PlaybackLink { recording: recording.id, is_host: kind == Playback::ForHost, exp };
-        let token = app.tokens.issue_playback_link(link).expect("HMAC signs any claims");
+        let holder = match kind {
+            Playback::ForHost(user) => {
+                let (subject, revision) = (state.subject(tenant, user), state.revision());
+                Some(Instructor { user: user.clone(), subject, key: *key, revision })
+            }
+            Playback::Permanent | Playback::Temporary => None,
+        };
+        let link = PlaybackLink { recording: recording.id, is_host: holder.is_some(), holder, exp };
+        let token = app.tokens.issue_playback_link(&link).expect("HMAC signs any claims");
         format!("{}#share={LINK_PREFIX}{token}", page_url(app, site, recording.meeting, recording.id))
     }
 }

@@ -10,8 +10,8 @@ use axum::extract::{FromRequestParts, Path};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method, StatusCode};
-use plenary_directory::model::{ApiKey, IdempotencyKey, KeyId, MeetingId, ParticipantId, TenantId, UserId};
-use plenary_directory::state::{AccountRejection, Rejection, Secret, State, UserSession};
+use plenary_directory::model::{IdempotencyKey, KeyId, MeetingId, ParticipantId, TenantId, UserId};
+use plenary_directory::state::{Rejection, State};
 use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
@@ -22,9 +22,10 @@ use super::problem::{Code, Problem};
 use super::provider_ids;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::credential::Credential;
 use crate::auth::join_link::is_link_token;
 use crate::auth::request_key::RequestKey;
-use crate::auth::{AccountToken, DEFAULT_TENANT, SessionToken, TokenError, User, VerifiedToken, parse_key, verify_key};
+use crate::auth::{DEFAULT_TENANT, TokenError, User, VerifiedToken, parse_key, verify_key};
 use crate::client_address::ClientAddress;
 use crate::input::{self, address};
 use crate::limits::rate::Quota;
@@ -207,58 +208,59 @@ fn token_fault(app: &App, token: &str, error: TokenError) -> Problem {
     Problem::of_field(Code::InvalidToken, "Authorization", "invalid", message)
 }
 
-/// Returns the user of a token or API key, unless they are disabled or were idle for too long.
+/// Returns the user of a token or API key that has not ended.
 async fn identify(app: &App, text: &str, method: &Method, address: ClientAddress) -> Result<User, Problem> {
-    let user = verify(app, text, address).await?;
-    if app.directory().read_local().is_disabled(&user.tenant, &user.id) {
-        return Err(AccountRejection::Disabled.into());
+    if let Some((id, secret)) = parse_key(text) {
+        return user_of_key(app, id, secret, address).await;
     }
-    if parse_key(text).is_none() {
-        super::policy::check_active(app, text, &user)?;
-        if !method.is_safe() {
-            super::policy::record_role(app, text, &user).await;
-        }
+    let user = user_of_token(app, text, address).await?;
+    if !method.is_safe() {
+        super::policy::record_role(app, text, &user).await;
     }
     Ok(user)
 }
 
-/// Verifies a token or API key. An unknown key may just have been created on another node.
-async fn verify(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
-    let Some((id, secret)) = parse_key(text) else {
-        return match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
-            VerifiedToken::User(mut mapped) => {
-                let state = app.directory().read_local();
-                mapped.user = normalised(&state, mapped.user);
-                Ok(mapped.settle(&state))
-            }
-            VerifiedToken::Provider(mut mapped, provider) => {
-                let state = app.directory().read_local();
-                mapped.user = provider_ids::escaped(app, &state, &provider, normalised(&state, mapped.user))
-                    .ok_or(TokenError::Invalid)?;
-                let user = mapped.settle(&state);
-                provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)
-            }
-            VerifiedToken::Session(user, token, session) => {
-                let state = state_at(app, token.revision, address).await?;
-                unless_signed_out(&state, user_of_session(&state, user, &token)?, session)
-            }
-            VerifiedToken::Account(token, session) => {
-                let state = state_at(app, token.password_revision, address).await?;
-                unless_signed_out(&state, user_of_account(&state, &token)?, session)
-            }
-        };
+async fn user_of_token(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
+    let now = app.services.clock.now();
+    let user = match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
+        VerifiedToken::User(mut mapped) => {
+            let state = app.directory().read_local();
+            mapped.user = normalised(&state, mapped.user);
+            mapped.settle(&state)
+        }
+        VerifiedToken::Provider(mut mapped, provider) => {
+            let state = app.directory().read_local();
+            mapped.user = provider_ids::escaped(app, &state, &provider, normalised(&state, mapped.user))
+                .ok_or(TokenError::Invalid)?;
+            let user = mapped.settle(&state);
+            provider_ids::check_token(app, &provider, &user, address).await.map(|()| user)?
+        }
+        VerifiedToken::Session(user, token, session) => {
+            let state = state_at(app, token.revision, address).await?;
+            Credential::ProviderSession(&user, &token, session).check(&state, now)?;
+            return Ok(user);
+        }
+        VerifiedToken::Account(token, session) => {
+            let state = state_at(app, token.password_revision, address).await?;
+            Credential::AccountSession(&token, session).check(&state, now)?;
+            return Ok(state.account(&token.tenant, &token.id).ok_or(TokenError::Invalid)?.into());
+        }
     };
-    let user_in = |state: &State, key: &ApiKey| -> Result<User, Problem> {
-        let user = verify_key(key, secret, app.services.clock.now())?;
-        super::policy::check_maker(state, &key.tenant, Secret::ApiKey(id)).map(|()| user)
-    };
-    let local = app.directory().read_local();
-    if let Some(key) = local.key(id) {
-        return user_in(&local, key);
+    Credential::UserToken(&user).check(&app.directory().read_local(), now)?;
+    Ok(user)
+}
+
+async fn user_of_key(app: &App, id: KeyId, secret: &str, address: ClientAddress) -> Result<User, Problem> {
+    let mut state = app.directory().read_local();
+    // An unknown key may just have been created on another node.
+    if state.key(id).is_none() {
+        count_anonymous(app, address)?;
+        state = app.directory().read_linearizable().await?;
     }
-    count_anonymous(app, address)?;
-    let state = app.directory().read_linearizable().await?;
-    user_in(&state, state.key(id).ok_or(TokenError::Invalid)?)
+    let key = state.key(id).ok_or(TokenError::Invalid)?;
+    let user = verify_key(key, secret)?;
+    Credential::ApiKey(key).check(&state, app.services.clock.now())?;
+    Ok(user)
 }
 
 /// Brings the email address and the ids from an issuer's token into the form in which the cluster stores them.
@@ -278,21 +280,6 @@ pub(super) async fn state_at(app: &App, revision: u64, address: ClientAddress) -
     if state.revision() < revision { Err(TokenError::Invalid.into()) } else { Ok(state) }
 }
 
-/// Returns the user of a single sign-on, unless their data was erased since, their id has passed to another provider, or
-/// the provider has ended the session.
-fn user_of_session(state: &State, user: User, session: &SessionToken) -> Result<User, Problem> {
-    let SessionToken { revision, provider, labels } = session;
-    let is_current = state.profile(&user.tenant, &user.id).is_some_and(|profile| {
-        profile.created_revision <= *revision && (provider.is_none() || profile.issuer == *provider)
-    });
-    let is_ended = labels.iter().any(|label| state.is_signed_out(*label, *revision));
-    if is_current && !is_ended { Ok(user) } else { Err(TokenError::Invalid.into()) }
-}
-
-fn unless_signed_out(state: &State, user: User, session: UserSession) -> Result<User, Problem> {
-    if state.has_session_ended(&user.tenant, &user.id, session) { Err(TokenError::Invalid.into()) } else { Ok(user) }
-}
-
 /// Trims the tenant and user ids from a token, since fixed-width database columns pad them with spaces. A padded id
 /// that this cluster already knows is left unchanged.
 fn without_padding(state: &State, user: User) -> User {
@@ -302,15 +289,6 @@ fn without_padding(state: &State, user: User) -> User {
     let id = Some(id.as_str().trim()).filter(|short| *short != id.as_str() && state.person(&tenant, id).is_none());
     let id = id.and_then(UserId::from_untrusted).unwrap_or_else(|| user.id.clone());
     User { id, tenant, ..user }
-}
-
-/// Returns the user of an account token, unless the password has changed since.
-fn user_of_account(
-    state: &State,
-    AccountToken { tenant, id, password_revision }: &AccountToken,
-) -> Result<User, Problem> {
-    let account = state.account(tenant, id).filter(|account| account.password_revision == *password_revision);
-    Ok(account.ok_or(TokenError::Invalid)?.into())
 }
 
 /// Returns the user of the web client's cookie. Browsers send the cookie automatically, so an invalid one is ignored.

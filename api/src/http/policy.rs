@@ -2,25 +2,11 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Person, Right, TenantId, Timestamp};
-use plenary_directory::state::{Command, PolicyRejection, Secret, State};
+use plenary_directory::model::{Person, Right, Timestamp};
+use plenary_directory::state::{Command, PolicyRejection, State};
 
-use super::problem::{Code, Problem};
 use crate::app::App;
 use crate::auth::{ADMIN, GUEST, User};
-
-/// Refuses the token of a sign-in that was idle for too long.
-pub(super) fn check_active(app: &App, token: &str, user: &User) -> Result<(), Problem> {
-    let state = app.directory().read_local();
-    let active =
-        state.policy(&user.tenant).and_then(|policy| policy.idle_minutes).and_then(|_| app.tokens.active_at(token));
-    if active.is_some_and(|active| state.is_idle(&user.tenant, active, app.services.clock.now())) {
-        let message = "you were signed out for inactivity: sign in again, and report activity with POST \
-            /api/auth/activity";
-        return Err(Problem::of_field(Code::TokenExpired, "Authorization", "idle", message));
-    }
-    Ok(())
-}
 
 /// The role by which a policy treats the caller. An API key without a user type has a role too.
 pub(crate) fn role_of<'a>(state: &'a State, user: &'a User) -> Option<&'a str> {
@@ -34,16 +20,6 @@ pub(crate) fn check_right(app: &App, user: &User, right: Right) -> Result<(), Po
     is_allowed.then_some(()).ok_or(PolicyRejection::AuthorLacks { right })
 }
 
-/// Refuses a key whose maker could not create it now.
-pub(crate) fn check_maker(state: &State, tenant: &TenantId, key: Secret) -> Result<(), Problem> {
-    if state.is_suspended(tenant, key) {
-        let message =
-            "the person who created this key is no longer an administrator: ask an administrator for a new key";
-        return Err(Problem::of_field(Code::InvalidToken, "Authorization", "revoked", message));
-    }
-    Ok(())
-}
-
 /// Stores the role in a token before a write. The state machine sees no tokens, so it takes roles from the directory.
 pub(super) async fn record_role(app: &App, token: &str, user: &User) {
     let state = app.directory().read_local();
@@ -54,7 +30,7 @@ pub(super) async fn record_role(app: &App, token: &str, user: &User) {
     let Some(person) = matters.then(|| with_new_role(&state, user)).flatten() else { return };
     // A sign-in records a user who has an address, and an older session must not undo that.
     let is_recorded = user.email.is_some() && state.person(&user.tenant, &user.id).is_some();
-    if is_recorded && app.tokens.active_at(token).is_some() {
+    if is_recorded && app.tokens.is_sign_in(token) {
         return;
     }
     if let Err(error) = app.directory().propose(None, Command::UpdatePerson(Arc::new(person))).await {

@@ -13,6 +13,7 @@ use super::problem::{Code, Problem};
 use super::revision::Consistency;
 use crate::app::App;
 use crate::auth::Rejoin;
+use crate::auth::credential::Credential;
 
 pub(crate) fn token_in(app: &App, parts: &Parts) -> Result<Option<Rejoin>, Problem> {
     Ok(bearer_token(parts)?.and_then(|token| app.tokens.verify_rejoin(token).ok()))
@@ -32,6 +33,10 @@ pub(crate) async fn check(app: &App, id: MeetingId, rejoin: &Rejoin) -> Result<A
     if rejoin.meeting != id {
         return Err(invalid("mismatch", "the rejoin token is for another meeting: join this one without it"));
     }
-    let ended = || invalid("invalid", "the rejoin token was revoked, for example by a removal: join without it");
-    find_state(app, Consistency::Local, |state| rejoin.is_valid_in(state).then_some(()).ok_or_else(ended)).await
+    let ended = |_| invalid("invalid", "the rejoin token was revoked, for example by a removal: join without it");
+    let check = |state: &State| {
+        let token = Credential::RejoinToken(rejoin, state.participant(id, rejoin.participant));
+        token.check(state, app.services.clock.now()).map_err(ended)
+    };
+    find_state(app, Consistency::Local, check).await
 }

@@ -69,6 +69,35 @@ async fn an_archived_recording_is_unpublished_renamed_protected_and_deleted() {
 }
 
 #[tokio::test]
+async fn unpublishing_suspends_all_shares_and_protecting_the_public_ones() {
+    let lms = Platform::new().await;
+    let (id, admin) = (lms.record_class("").await, lms.world().token_with("root", "campus_123", Some("admin")));
+    let recording = format!("/api/meeting/{id}/recordings/{}", lms.state().all_recordings().next().unwrap().id);
+    let share = async |audience: &str| {
+        lms.world().ask("PUT", &format!("{recording}/share"), Some(&admin), Some(&json!({"audience": audience}))).await
+    };
+    let change = async |call: &str, query: &str| drop(lms.call(call, &format!("recordID={id}&{query}")).await);
+    let url = share("anyone").await.json()["data"]["url"].as_str().unwrap().to_owned();
+    for (call, close, open) in
+        [("publishRecordings", "publish=false", "publish=true"), ("updateRecordings", "protect=true", "protect=false")]
+    {
+        change(call, close).await;
+        assert_eq!((lms.plays(&url).await, share("anyone").await.code().as_str()), (false, "UNPROCESSABLE"), "{close}");
+        change(call, open).await;
+        assert!(lms.plays(&url).await, "{open}");
+    }
+    change("updateRecordings", "protect=true").await;
+    assert_eq!(share("organisation").await.status, 200);
+    let colleague = lms.world().token("cy");
+    for publishes in [true, false] {
+        change("publishRecordings", &format!("publish={publishes}")).await;
+        assert_eq!(lms.world().ask("GET", &recording, Some(&colleague), None).await.status.is_success(), publishes);
+        let listed = lms.world().ask("GET", "/api/recordings", Some(&colleague), None).await;
+        assert_eq!(listed.text.contains("recording_"), publishes, "{}", listed.text);
+    }
+}
+
+#[tokio::test]
 async fn a_playback_link_never_gives_the_separate_tracks() {
     let lms = Platform::new().await;
     lms.record_class("").await;

@@ -61,9 +61,13 @@ impl Campus {
     }
 
     async fn plays(&self, recording: &Value) -> bool {
+        self.play(recording).await.status.is_success()
+    }
+
+    async fn play(&self, recording: &Value) -> Answer {
         let (path, token) =
             recording["url"].as_str().unwrap().split_once("/m/").unwrap().1.split_once("#share=").unwrap();
-        self.world.ask("GET", &format!("/api/meeting/{path}"), Some(token), None).await.status.is_success()
+        self.world.ask("GET", &format!("/api/meeting/{path}"), Some(token), None).await
     }
 }
 
@@ -191,4 +195,50 @@ async fn a_disabled_user_loses_the_page() {
     // Stored ids contain the hash of the issuer, so it must stay the same.
     campus.administer("POST", "/api/users/plenary-app:lms:9c88d603cf77:ada/disable").await;
     assert_eq!(campus.read(&page).await.code(), "ACCOUNT_DISABLED");
+    campus.administer("POST", "/api/users/plenary-app:lms:9c88d603cf77:ada/enable").await;
+    assert_eq!(campus.read(&page).await.code(), "ACCOUNT_DISABLED");
+    assert_eq!(campus.read(&campus.page(&ada()).await).await.status, StatusCode::OK);
+}
+
+#[tokio::test]
+async fn an_instructors_links_end_with_their_access_and_with_the_registration() {
+    for (method, path) in [("POST", "users/USER/disable"), ("DELETE", "people/USER"), ("DELETE", "keys/KEY")] {
+        let campus = Campus::new().await;
+        let host = campus.join(&campus.page(&merged(ada(), &json!({"sub": "cy"}))).await).await;
+        let page = campus.page(&ada()).await;
+        let user = campus.join(&page).await.record.user.unwrap();
+        let id = campus.record(&host, json!({})).await;
+        campus.publish(&page, &id, false).await;
+        let link = campus.room(&page).await["recordings"][0].take();
+        let track = campus.play(&link).await.json()["data"]["tracks"][0]["url"].take();
+        let track = track.as_str().unwrap().strip_prefix("https://example.org/video").unwrap();
+        assert_eq!(campus.world.ask("HEAD", track, None, None).await.status, StatusCode::OK);
+        campus
+            .administer(method, &format!("/api/{}", path.replace("USER", user.as_str()).replace("KEY", &campus.key)))
+            .await;
+        assert!(!campus.plays(&link).await, "{path}");
+        assert_eq!(campus.world.ask("HEAD", track, None, None).await.status, StatusCode::NOT_FOUND, "{path}");
+    }
+}
+
+#[tokio::test]
+async fn a_room_stays_with_the_first_course_and_another_one_with_the_same_link_id_gets_its_own() {
+    let campus = Campus::new().await;
+    let from = async |course: &str| campus.page(&merged(ada(), &json!({lti("context"): {"id": course}}))).await;
+    // Like the meetings of earlier versions, this one has no context.
+    let earlier = campus.join(&campus.page(&ada()).await).await;
+    let recording = campus.record(&earlier, json!({})).await;
+    assert_eq!(campus.world.archive().await, 1);
+    let (maths, art) = (from("maths").await, from("art").await);
+    assert_eq!(campus.room(&maths).await["recordings"][0]["id"], recording);
+    assert_eq!(campus.room(&art).await["recordings"], json!([]));
+    let lesson = campus.join(&maths).await.record.meeting;
+    campus.administer("DELETE", &format!("/api/meeting/{}", earlier.record.meeting)).await;
+    assert_eq!(campus.room(&art).await["is_running"], false);
+    let own = campus.join(&art).await.record.meeting;
+    assert_ne!(own, lesson);
+    campus.administer("POST", &format!("/api/meeting/{lesson}/end")).await;
+    campus.administer("DELETE", &format!("/api/meeting/{lesson}")).await;
+    assert_eq!(campus.join(&from("art").await).await.record.meeting, own);
+    assert_eq!(campus.room(&maths).await["is_running"], false);
 }

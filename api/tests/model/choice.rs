@@ -157,7 +157,10 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
     let can_be_named = is_other && if has_device { who.has_token() && !moderates } else { is_present };
     let can_get_role =
         is_present && is_other && who.is_user() && call.successors.is_empty() && call.promoted.is_empty();
-    let is_unshared = meeting.all(Content::Recording).next_back().is_some_and(|(_, one)| !facts.is_shared(one));
+    let is_unshared = meeting
+        .all(Content::Recording)
+        .next_back()
+        .is_some_and(|(_, one)| !facts.is_shared(one) && !facts.is_unpublished(meeting, one));
     let has_link =
         facts.credentials.iter().any(|one| one.secret == Secret::WatchLink(facts.current()) && facts.is_valid(one));
     let streams = is_present && facts.may_stream(who, meeting);

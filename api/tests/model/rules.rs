@@ -48,9 +48,11 @@ impl Facts {
         let still_applies = match secret {
             Secret::MailLink(meeting) => self.meetings[meeting].invited.contains(&owner),
             Secret::ViewerToken(meeting) => self.may_watch(owner, &self.meetings[meeting], issued_at),
-            Secret::ShareLink(meeting, _) | Secret::WatchLink(meeting) => {
-                self.meetings[meeting].status != Status::Deleted
+            Secret::ShareLink(meeting, item) => {
+                let meeting = &self.meetings[meeting];
+                meeting.status != Status::Deleted && !self.is_unpublished(meeting, &meeting.items[item])
             }
+            Secret::WatchLink(meeting) => self.meetings[meeting].status != Status::Deleted,
             Secret::ApiKey | Secret::LiveKitKey | Secret::ResetLink | Secret::AccountInvitation => self.is_admin(owner),
             Secret::None
             | Secret::UserToken

@@ -33,7 +33,8 @@ async fn renewal_ends_unless_its_holder_takes_part() {
         end_of(&answer.json()["data"]["access_token"])
     };
     let (now, token) = (world.services.clock.now().millis() / 1000, scene.room_token("attendee"));
-    let ending_at = |until| with_renewal(world, token, Some(Renewal { until, password_revision: None, removals: 0 }));
+    let ending_at =
+        |until| with_renewal(world, token, Some(Renewal { until, password_revision: None, removals: 0, key: None }));
     let is_full_period = |until: Option<i64>| until.is_some_and(|until| (11..=12).contains(&((until - now) / 3600)));
     assert!(is_full_period(renew(token).await));
     assert!(is_full_period(renew(&with_renewal(world, token, None)).await), "that of an earlier version gets an end");

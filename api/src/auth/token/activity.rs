@@ -5,17 +5,15 @@ use std::time::Duration;
 
 use plenary_directory::model::Timestamp;
 
-use super::{Tokens, UserClaims, expiry};
+use super::{Kind, Tokens, UserClaims, expiry};
 
 /// No sign-in lasts longer. A token that was forged with keys that are being replaced could name any end.
 const LIFETIME_MAX: Duration = Duration::from_hours(7 * 24);
 
 impl Tokens {
-    /// When the token of a sign-in was issued. `None` for other tokens, which have no idle sign-out.
-    pub(crate) fn active_at(&self, token: &str) -> Option<Timestamp> {
-        // Single sign-ons of earlier versions have no `iat`.
-        let seconds = self.sign_in_claims(token)?.iat.unwrap_or(0);
-        Some(Timestamp::from_millis(seconds.saturating_mul(1000)))
+    /// Whether this is the token of a sign-in. Other tokens have no idle sign-out.
+    pub(crate) fn is_sign_in(&self, token: &str) -> bool {
+        self.sign_in_claims(token).is_some()
     }
 
     /// Issues the token of a sign-in again at `now`. Returns it with the rest of its lifetime.
@@ -23,11 +21,12 @@ impl Tokens {
         let (claims, seconds) = (self.sign_in_claims(token)?, now.millis() / 1000);
         let exp = claims.exp.min(expiry(now, LIFETIME_MAX));
         let left = Duration::from_secs(u64::try_from(exp - seconds).ok()?);
-        Some((self.sign(&UserClaims { iat: Some(seconds), exp, ..claims }).ok()?, left))
+        let kind = if claims.password_revision.is_some() { Kind::AccountSession } else { Kind::ProviderSession };
+        Some((self.sign(kind, &UserClaims { iat: Some(seconds), exp, ..claims }, None).ok()?, left))
     }
 
     fn sign_in_claims(&self, token: &str) -> Option<UserClaims> {
-        let claims = self.user.verify::<UserClaims>(token).ok();
+        let claims = self.open::<UserClaims>(Kind::UserToken, token).ok();
         claims.filter(|claims| claims.password_revision.is_some() || claims.sign_in_revision.is_some())
     }
 }

@@ -5,10 +5,7 @@ use std::time::Duration;
 
 use plenary_directory::model::Timestamp;
 
-use super::{TokenError, Tokens, USER_AUDIENCE, User, UserClaims, expiry};
-
-/// The web client recognises it, too (`api/web/src/rest/development.ts`).
-const DEVELOPMENT_AUDIENCE: &str = "urn:plenary:development";
+use super::{Kind, TokenError, Tokens, User, UserClaims, audience_of, expiry};
 
 impl Tokens {
     /// Issues a user token that only a development node accepts.
@@ -16,10 +13,11 @@ impl Tokens {
     /// # Errors
     /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
     pub fn issue_development(&self, user: &User, now: Timestamp, lifetime: Duration) -> Result<String, TokenError> {
-        self.sign(&UserClaims { aud: DEVELOPMENT_AUDIENCE.to_owned(), ..UserClaims::of(user, expiry(now, lifetime)) })
+        self.sign(Kind::DevelopmentToken, &UserClaims::of(user, expiry(now, lifetime)), None)
     }
 
     pub(crate) fn accept_development_tokens(&mut self) {
-        self.user.validation.set_audience(&[USER_AUDIENCE, DEVELOPMENT_AUDIENCE]);
+        let audiences: Vec<_> = [Kind::UserToken, Kind::DevelopmentToken].into_iter().filter_map(audience_of).collect();
+        self.validations[Kind::UserToken as usize].iter_mut().for_each(|rules| rules.set_audience(&audiences));
     }
 }

@@ -4,15 +4,15 @@ use aws_lc_rs::hmac;
 use jsonwebtoken::{DecodingKey, EncodingKey};
 use tokio::sync::watch;
 
+use super::{Form, Kind};
+
 /// The key that signs new tokens, and the keys whose tokens are accepted.
 pub struct TokenKeys {
     pub(super) signing: EncodingKey,
     /// Begins with the signing key. There are others only while the cluster replaces its keys.
     pub(super) accepted: Vec<DecodingKey>,
-    /// The keys of the passwords for the built-in TURN server, in the order of `accepted`.
-    pub(in crate::auth) turn: Vec<hmac::Key>,
-    /// The keys of the signed links of account invitations, in the order of `accepted`.
-    pub(in crate::auth) invitations: Vec<hmac::Key>,
+    /// The HMAC keys of each kind in [`Kind::ALL`], in the order of `accepted`.
+    derived: Vec<Vec<hmac::Key>>,
 }
 
 impl TokenKeys {
@@ -20,16 +20,22 @@ impl TokenKeys {
     #[must_use]
     pub fn new<'a>(secret: &'a [u8], others: impl IntoIterator<Item = &'a [u8]>) -> Self {
         let secrets: Vec<&[u8]> = std::iter::once(secret).chain(others).collect();
-        let derived = |purpose: &[u8]| {
+        let derived = |kind: &Kind| {
+            let Form::Derived(purpose) = kind.declaration().form else { return Vec::new() };
+            let purpose = purpose.as_bytes();
             let tags = secrets.iter().map(|secret| hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), purpose));
             tags.map(|tag| hmac::Key::new(hmac::HMAC_SHA256, tag.as_ref())).collect()
         };
         Self {
             signing: EncodingKey::from_secret(secret),
             accepted: secrets.iter().map(|secret| DecodingKey::from_secret(secret)).collect(),
-            turn: derived(b"plenary TURN passwords"),
-            invitations: derived(b"plenary account invitations"),
+            derived: Kind::ALL.iter().map(derived).collect(),
         }
+    }
+
+    /// The keys of a kind that is [derived](Form::Derived), beginning with the one that signs.
+    pub(in crate::auth) fn of(&self, kind: Kind) -> &[hmac::Key] {
+        &self.derived[kind as usize]
     }
 
     /// Keys that are never replaced.

@@ -3,12 +3,12 @@
 use plenary_directory::model::{MeetingId, ParticipantId, Pseudonym, Role, RoomId, Timestamp};
 use serde::{Deserialize, Serialize};
 
-use super::{ROOM_AUDIENCE, ROOM_LIFETIME, TokenError, Tokens, expiry};
+use super::{Kind, ROOM_LIFETIME, TokenError, Tokens, expiry};
 use crate::auth::renewal::Renewal;
 use crate::auth::user::User;
 
 /// The content of a room token: access to one meeting as one participant.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Grant {
     /// The meeting.
     pub meeting: MeetingId,
@@ -20,19 +20,25 @@ pub struct Grant {
     /// The name that the participant joined with.
     pub name: String,
     /// The token is for a viewer, who has no participant record in the directory.
+    #[serde(default)]
     pub audience: bool,
     /// The participant joined without a token or with the token of a guest. False in tokens issued by earlier versions.
+    #[serde(default)]
     pub guest: bool,
     /// Whether the client has connected with this token or an earlier one. The lock does not apply to such a viewer.
     pub inside: bool,
     /// The signed-in user, for participants whose directory record does not name a user.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<Box<Owner>>,
     /// The occurrence of the meeting that a viewer may watch ([`plenary_directory::model::Meeting::occurrence`]).
     /// Participants have `None`, since the directory knows when they were admitted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub occurrence: Option<u32>,
     /// The version of the meeting's password when a viewer joined. Absent in tokens issued by earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub password: Option<u32>,
     /// The limits for renewing the token. Absent in tokens issued by earlier versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub renewal: Option<Renewal>,
 }
 
@@ -54,38 +60,13 @@ pub struct Owner {
     pub listed_at: Option<u64>,
 }
 
-#[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct RoomClaims {
-    meeting: MeetingId,
-    room: RoomId,
-    participant: ParticipantId,
-    role: Role,
-    name: String,
-    #[serde(default)]
-    audience: bool,
-    #[serde(default)]
-    guest: bool,
-    inside: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    owner: Option<Box<Owner>>,
-    /// The occurrence that a viewer may watch. Absent for participants, and in tokens issued by version 0.1.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    occurrence: Option<u32>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    password: Option<u32>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    renewal: Option<Renewal>,
-    aud: String,
-    exp: i64,
-}
-
 impl Tokens {
     /// Issues a room token that expires ten minutes after `now`.
     ///
     /// # Errors
     /// [`TokenError::Invalid`] if signing fails, which only happens if the crypto library is broken.
     pub fn issue_room(&self, grant: &Grant, now: Timestamp) -> Result<String, TokenError> {
-        self.sign(&RoomClaims::new(grant, ROOM_AUDIENCE, now))
+        self.sign(Kind::RoomToken, grant, Some(expiry(now, ROOM_LIFETIME)))
     }
 
     /// Verifies a room token.
@@ -93,50 +74,6 @@ impl Tokens {
     /// # Errors
     /// [`TokenError`] if it is not a room token of this cluster, or it has expired.
     pub fn verify_room(&self, token: &str) -> Result<Grant, TokenError> {
-        self.room.verify::<RoomClaims>(token).map(Grant::from)
-    }
-}
-
-impl RoomClaims {
-    /// The claims of a token for `audience` that expires ten minutes after `now`.
-    pub(crate) fn new(grant: &Grant, audience: &str, now: Timestamp) -> Self {
-        Self {
-            meeting: grant.meeting,
-            room: grant.room,
-            participant: grant.participant,
-            role: grant.role,
-            name: grant.name.clone(),
-            audience: grant.audience,
-            guest: grant.guest,
-            inside: grant.inside,
-            owner: grant.owner.clone(),
-            occurrence: grant.occurrence,
-            password: grant.password,
-            renewal: grant.renewal,
-            aud: audience.to_owned(),
-            exp: expiry(now, ROOM_LIFETIME),
-        }
-    }
-}
-
-impl From<RoomClaims> for Grant {
-    fn from(claims: RoomClaims) -> Self {
-        let RoomClaims {
-            meeting,
-            room,
-            participant,
-            role,
-            name,
-            audience,
-            guest,
-            inside,
-            owner,
-            occurrence,
-            password,
-            renewal,
-            aud: _,
-            exp: _,
-        } = claims;
-        Self { meeting, room, participant, role, name, audience, guest, inside, owner, occurrence, password, renewal }
+        self.open(Kind::RoomToken, token)
     }
 }

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Invitation, InvitationId, MailQuota, Right, Timestamp, UserId};
-use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount, Secret};
+use plenary_directory::state::{AccountCommand, AccountRejection, Command, NewAccount};
 
 use super::people;
 use super::sign_in::{SignInResponse, new_password, token_response};
 use super::view::{CreatedInvitation, InvitationPreview, InvitationView};
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::credential::{Credential, End};
 use crate::auth::{self, AccountToken, User};
 use crate::client_address::ClientAddress;
 use crate::http::body::JsonObject;
@@ -150,15 +151,12 @@ async fn find(app: &App, secret: &str, address: ClientAddress) -> Result<Invitat
         count_anonymous(app, address)?;
         state = app.directory().read_linearizable().await?;
     }
-    let (invitation, now) =
-        (state.invitation(id).ok_or(AccountRejection::InvitationNotFound)?, app.services.clock.now());
-    if state.is_suspended(&invitation.tenant, Secret::Invitation(id)) {
-        return Err(AccountRejection::InvitationNotFound.into());
+    let invitation = state.invitation(id).ok_or(AccountRejection::InvitationNotFound)?;
+    match Credential::AccountInvitation(invitation).check(&state, app.services.clock.now()) {
+        Ok(()) => app.tokens.accepts(invitation, secret).then(|| invitation.clone()).ok_or_else(malformed),
+        Err(End::Expiry) => Err(refused("this invitation has expired: ask an administrator for a new one")),
+        Err(_) => Err(AccountRejection::InvitationNotFound.into()),
     }
-    if invitation.expires_at <= now {
-        return Err(refused("this invitation has expired: ask an administrator for a new one"));
-    }
-    app.tokens.accepts(invitation, secret, now).then(|| invitation.clone()).ok_or_else(malformed)
 }
 
 /// The email address of the new account: the invitation's address if it has one, otherwise the one in the request.

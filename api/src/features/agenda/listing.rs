@@ -8,6 +8,7 @@ use plenary_directory::state::{Participation, State};
 use uuid::Uuid;
 
 use crate::auth::User;
+use crate::auth::credential::Credential;
 use crate::features::accounts::names::display_name;
 use crate::features::recordings::shares::admits;
 use crate::http::fields::Fields;
@@ -84,6 +85,6 @@ pub(super) fn is_shared_with(
     now: Timestamp,
 ) -> bool {
     let share = state.recording_share(recording.meeting, recording.id);
-    recording.status == RecordingStatus::Ready
-        && share.is_some_and(|share| share.is_open(now) && admits(state, meeting, share, user))
+    let share = share.filter(|share| Credential::Share(share, recording, meeting).check(state, now).is_ok());
+    recording.status == RecordingStatus::Ready && share.is_some_and(|share| admits(state, meeting, share, user))
 }

@@ -5,11 +5,10 @@ use std::collections::BTreeMap;
 use plenary_directory::model::{Meeting, Recording, Timestamp};
 use plenary_directory::state::State;
 
-use super::listing::{DEFAULT_LIMIT, Position, Words, part_in};
+use super::listing::{DEFAULT_LIMIT, Position, Words, is_shared_with, part_in};
 use super::view::{AgendaMeeting, ListedRecording};
 use crate::app::App;
 use crate::auth::{CodeKey, User};
-use crate::features::recordings::shares::admits;
 use crate::features::recordings::summary::{recorded_millis, status_name};
 use crate::features::recordings::view::RecordingType;
 use crate::http::access::meetings_of;
@@ -87,8 +86,8 @@ impl Query {
             return state.all_recordings().map(|one| entry(one, false)).collect();
         }
         let shared = state.recordings_shared_with(&user.tenant, now);
-        let shared = shared.filter(|(one, share)| {
-            state.listed_meeting(one.meeting).is_some_and(|meeting| admits(state, &meeting, share, user))
+        let shared = shared.filter(|(one, _)| {
+            state.listed_meeting(one.meeting).is_some_and(|meeting| is_shared_with(state, &meeting, one, user, now))
         });
         let mut found: BTreeMap<_, _> = shared.map(|(one, _)| entry(one, true)).collect();
         for meeting in meetings_of(state, user, None).filter(|one| state.recordings(one.id).next().is_some()) {

@@ -9,6 +9,7 @@ use super::content;
 use super::view::{CalendarFeedView, CreatedCalendarFeed};
 use crate::app::App;
 use crate::auth::calendar_feed::{digest, new_secret};
+use crate::auth::credential::Credential;
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::features::agenda::budget::evaluate_for;
@@ -82,15 +83,17 @@ async fn delete(app: App, Caller(user): Caller) -> Result<MessageResponse, Probl
 async fn read(app: App, address: ClientAddress, query: Parameters, site: Site) -> Result<FileResponse, Problem> {
     let digest = digest(&parameters(query, read_token)?);
     let (mut state, now) = (app.directory().read_local(), app.services.clock.now());
-    if state.calendar_feed_owner(digest).is_none() {
+    let feed = Credential::CalendarFeed(digest);
+    if feed.check(&state, now).is_err() {
         // The feed may just have been created on another node.
         count_anonymous(&app, address)?;
         state = app.directory().read_linearizable().await?;
     }
-    let (tenant, id) = state.calendar_feed_owner(digest).ok_or_else(|| {
-        let message = "no calendar feed has this URL: create a new URL on your account page";
-        Problem::of_field(Code::NotFound, "token", "not_found", message)
-    })?;
+    let (tenant, id) =
+        feed.check(&state, now).ok().and_then(|()| state.calendar_feed_owner(digest)).ok_or_else(|| {
+            let message = "no calendar feed has this URL: create a new URL on your account page";
+            Problem::of_field(Code::NotFound, "token", "not_found", message)
+        })?;
     // The limit is per feed, because a calendar service fetches the feeds of many users from one address.
     app.quotas.requests.take(now, &format!("calendar {tenant} {id}")).transpose().map_err(Problem::rate_limited)?;
     let (user, site) = (content::owner(&state, tenant, id), site.link(&app, ""));

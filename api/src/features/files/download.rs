@@ -7,13 +7,14 @@ use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use plenary_directory::model::{File, FileId, Role, StoredObject};
+use plenary_directory::model::{File, FileId, StoredObject};
 use plenary_directory::state::{FileRejection, State};
 
 use super::names::{self, disposition};
 use super::routes::image_type;
 use super::view::DownloadLink;
 use crate::app::App;
+use crate::auth::credential::Credential;
 use crate::auth::{Action, FileLink};
 use crate::client_address::ClientAddress;
 use crate::http::access::find_state;
@@ -76,7 +77,7 @@ impl Reader {
         };
         let is_readable = |file: &&File| match self {
             Self::Caller(request) => request.viewer(state).sees(state, file),
-            Self::Link(_, link) => link.file == id && is_valid(state, link, file),
+            Self::Link(app, link) => link.file == id && is_valid(app, state, link, file),
         };
         let file = state.file(meeting, id).filter(is_readable).ok_or(FileRejection::NotFound)?;
         let object = state.object(meeting, id).ok_or(FileRejection::NotFound)?;
@@ -85,17 +86,12 @@ impl Reader {
 }
 
 /// Whether the link's owner still has access to the file.
-fn is_valid(state: &State, link: &FileLink, file: &File) -> bool {
-    let role = link.participant.map(|id| {
-        state.standing_of(state.meeting(link.meeting)?, state.participant(link.meeting, id)?).role_for_links()
-    });
-    let is_member = role != Some(None);
-    let has_account = |revision| {
-        let mut accounts = state.meeting(link.meeting).into_iter().flat_map(|meeting| state.accounts(&meeting.tenant));
-        accounts.any(|account| account.password_revision == revision)
-    };
-    let is_host = link.is_host && role.flatten().is_none_or(Role::can_moderate);
-    is_member && link.account.is_none_or(has_account) && state.is_file_visible_to(file, link.participant, is_host)
+fn is_valid(app: &App, state: &State, link: &FileLink, file: &File) -> bool {
+    let Some(meeting) = state.meeting(link.meeting) else { return false };
+    let record = link.participant.and_then(|id| state.participant(link.meeting, id));
+    let is_host = link.is_host && record.is_none_or(|one| one.assigned_role().can_moderate());
+    Credential::FileLink(link, meeting, record).check(state, app.services.clock.now()).is_ok()
+        && state.is_file_visible_to(file, link.participant, is_host)
 }
 
 /// `GET …/:file_id/link`: a URL for browsers.

@@ -82,7 +82,7 @@ async fn open(
         (link.is_session, link.exp) = (true, expiry(app.services.clock.now(), SESSION_LIFETIME));
     }
     let session = LinkSession {
-        token: app.tokens.issue_join_link(link.clone())?,
+        token: app.tokens.issue_join_link(&link)?,
         expires_at: link.expires_at(),
         name: user.name.unwrap_or_default(),
         participant_id: link.participant,

@@ -8,7 +8,7 @@ pub(super) use self::admission::check_second_device;
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
 use futures_util::future::OptionFuture;
 use plenary_directory::model::{
-    ConsentSource, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus,
+    ConsentSource, Device, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus,
     Permission, Role, Timestamp, UserKind,
 };
 use plenary_directory::state::{Applied, Command, State};
@@ -70,7 +70,7 @@ pub(crate) async fn join(
     let user = joiner.user().map(|user| people::with_known_name(&app.directory().read_local(), user.clone()));
     let name = earlier_name.or_else(|| user.as_ref().map(name_of));
     let request = body.read(|fields| JoinRequest::read(fields, name))?;
-    let request = JoinRequest { address, request: key.request(&app), rejoin, ..request };
+    let request = JoinRequest { address, request: key.request(&app), rejoin, key: joiner.key(), ..request };
     let joined = request.join(&app, id, user).await?;
     let state = app.directory().read_local();
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
@@ -106,9 +106,9 @@ pub(super) fn account_name(state: &State, meeting: &Meeting, user: &User) -> Opt
 }
 
 impl RoomToken {
-    fn new(app: &App, revision: u64, grant: Grant) -> Result<Self, Problem> {
+    fn new(app: &App, revision: u64, key: Option<KeyId>, grant: Grant) -> Result<Self, Problem> {
         let now = app.services.clock.now();
-        let grant = grant.extended(&app.directory().read_local(), now);
+        let grant = grant.joined(&app.directory().read_local(), now, key);
         let token = app.tokens.issue_room(&grant, now).map_err(|_| Problem::internal())?;
         Ok(Self { grant, token, revision })
     }
@@ -262,6 +262,7 @@ impl JoinRequest {
         RoomToken::new(
             app,
             written.revision,
+            self.key,
             Grant {
                 meeting: id,
                 room,
@@ -386,7 +387,7 @@ impl JoinRequest {
             password,
             renewal: None,
         };
-        RoomToken::new(app, state.revision(), grant)
+        RoomToken::new(app, state.revision(), self.key, grant)
     }
 }
 

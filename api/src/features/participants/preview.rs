@@ -21,6 +21,7 @@ use super::join::{account_name, check_second_device};
 use super::rejoin::{Joiner, is_back, standing_of_joiner};
 use super::view::denied_permission;
 use crate::app::App;
+use crate::auth::credential::Credential;
 use crate::auth::{MeetingCode, User};
 use crate::features::recordings::summary::consent_name;
 use crate::http::access::find_state;
@@ -126,7 +127,8 @@ pub(super) async fn read(
     let by_link = invitee.as_ref().filter(|_| !own.belongs()).map(|guest| guest.standing(&state, meeting));
     let standing = by_link.unwrap_or(own);
     let mut visitor = Visitor::new(meeting, &joiner, &standing);
-    if visitor.needs_password && invitation.is_some_and(|secret| app.tokens.passes_password(meeting, secret)) {
+    let link = invitation.map(|secret| Credential::PasswordLink(secret, meeting, &app.tokens));
+    if visitor.needs_password && link.is_some_and(|link| link.check(&state, app.services.clock.now()).is_ok()) {
         (visitor.needs_password, visitor.sees_name) = (false, visitor.sees_time);
     }
 

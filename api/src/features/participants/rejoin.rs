@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_directory::model::{Meeting, Participant, Timestamp};
+use plenary_directory::model::{KeyId, Meeting, Participant, Timestamp};
 use plenary_directory::state::{Place, Standing, State};
 
 use crate::app::App;
 use crate::auth::join_link::is_link_token;
 use crate::auth::{Rejoin, User, parse_key};
 use crate::http::caller::{MaybeCaller, bearer_token, count_request};
+use crate::http::origin::cookie_token;
 use crate::http::problem::Problem;
 use crate::http::rejoin_token;
 
@@ -32,8 +33,8 @@ pub(crate) enum Joiner {
     /// A user token.
     User(User),
     /// An API key, a join link or a cookie. These callers get no rejoin token, because it would stay valid after the
-    /// key is revoked or the user signs out.
-    Revocable(User),
+    /// key is revoked or the user signs out. Their room token names the key.
+    Revocable(User, Option<KeyId>),
     /// A rejoin token, which has not yet passed [`rejoin_token::check`].
     Returning(Rejoin),
 }
@@ -46,10 +47,16 @@ impl FromRequestParts<App> for Joiner {
             count_request(app, &format!("rejoin {}", rejoin.participant), parts)?;
             return Ok(Self::Returning(rejoin));
         }
-        let has_user_token =
-            bearer_token(parts)?.is_some_and(|token| parse_key(token).is_none() && !is_link_token(token));
         let MaybeCaller(user) = MaybeCaller::from_request_parts(parts, app).await?;
-        Ok(user.map_or(Self::Guest, if has_user_token { Self::User } else { Self::Revocable }))
+        let Some(user) = user else { return Ok(Self::Guest) };
+        Ok(match bearer_token(parts)? {
+            Some(link) if is_link_token(link) => Self::Revocable(user, Some(app.tokens.verify_join_link(link)?.key)),
+            Some(token) => match parse_key(token) {
+                Some((key, _)) => Self::Revocable(user, Some(key)),
+                None => Self::User(user),
+            },
+            None => Self::Revocable(user, cookie_token(parts).and_then(parse_key).map(|(key, _)| key)),
+        })
     }
 }
 
@@ -57,7 +64,7 @@ impl Joiner {
     pub(crate) const fn user(&self) -> Option<&User> {
         match self {
             Self::Guest => None,
-            Self::User(user) | Self::Revocable(user) => Some(user),
+            Self::User(user) | Self::Revocable(user, _) => Some(user),
             Self::Returning(rejoin) => rejoin.user.as_ref(),
         }
     }
@@ -65,13 +72,17 @@ impl Joiner {
     pub(crate) const fn rejoin(&self) -> Option<&Rejoin> {
         match self {
             Self::Returning(rejoin) => Some(rejoin),
-            Self::Guest | Self::User(_) | Self::Revocable(_) => None,
+            Self::Guest | Self::User(_) | Self::Revocable(..) => None,
         }
+    }
+
+    pub(crate) const fn key(&self) -> Option<KeyId> {
+        if let Self::Revocable(_, key) = self { *key } else { None }
     }
 
     /// Whether the credentials count as a user token.
     pub(crate) const fn is_signed_in(&self) -> bool {
-        matches!(self, Self::User(_) | Self::Revocable(_))
+        matches!(self, Self::User(_) | Self::Revocable(..))
     }
 
     /// The rejoin token for the participant `record`. Using a token does not extend its lifetime.
@@ -91,9 +102,9 @@ impl Joiner {
         let expires_at = match self {
             Self::Guest | Self::User(_) => Timestamp::from_millis(app.services.clock.now().millis() + lifetime),
             Self::Returning(rejoin) => rejoin.expires_at(),
-            Self::Revocable(_) => return None,
+            Self::Revocable(..) => return None,
         };
-        app.tokens.issue_rejoin(Rejoin::new(state, record, user.as_ref(), expires_at)).ok()
+        app.tokens.issue_rejoin(&Rejoin::new(state, record, user.as_ref(), expires_at)).ok()
     }
 }
 

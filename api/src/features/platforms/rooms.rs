@@ -26,8 +26,49 @@ pub(crate) fn meetings(state: &State, integration: &Integration, name: &str) -> 
     state.room_meetings(&integration.key.tenant, &integration.key.user, Some(name)).into_iter()
 }
 
-/// The running meeting of a room, which is created with the default settings if there is none.
-pub(crate) async fn open(app: &App, integration: &Integration, name: &str, title: &str) -> Result<MeetingId, Problem> {
+/// The name of the room for a user who comes from `context`, such as a course. A room belongs to the first context that
+/// is seen once it has a meeting. Each other context gets a room of its own.
+pub(crate) async fn of_context(
+    app: &App,
+    state: &State,
+    Integration { key, .. }: &Integration,
+    name: &str,
+    context: Option<&str>,
+) -> Result<String, Problem> {
+    let Some(context) = context.filter(|_| state.stores_room_contexts()) else { return Ok(name.to_owned()) };
+    let own = format!("{name}-{context}");
+    // The other context's room may have become empty since.
+    if state.first_room_meeting(&key.tenant, &key.user, &own).is_some() {
+        return Ok(own);
+    }
+    let Some((meeting, first)) = state.first_room_meeting(&key.tenant, &key.user, name) else {
+        return Ok(name.to_owned());
+    };
+    let mut owner = first.context.clone();
+    if owner.is_none() {
+        let command = PlatformCommand::ClaimRoom { meeting, context: context.to_owned() };
+        let written = app.directory().propose(None, Command::Platform(command)).await?;
+        let state = app.directory().read_at_least(written.revision).await?;
+        owner = state.platform_meeting(meeting).and_then(|one| one.context.clone());
+    }
+    Ok(if owner.as_deref() == Some(context) { name.to_owned() } else { own })
+}
+
+/// The running meeting of a context's room, which is created with the default settings if there is none.
+pub(crate) async fn open(
+    app: &App,
+    integration: &Integration,
+    name: &str,
+    context: Option<&str>,
+    title: &str,
+) -> Result<MeetingId, Problem> {
+    let meeting = open_named(app, integration, name, title).await?;
+    // A room's first meeting is claimed only now, and another context may have been quicker.
+    let own = of_context(app, &app.directory().read_local(), integration, name, context).await?;
+    if own == name { Ok(meeting) } else { open_named(app, integration, &own, title).await }
+}
+
+async fn open_named(app: &App, integration: &Integration, name: &str, title: &str) -> Result<MeetingId, Problem> {
     if let Some(meeting) = running(&*app.directory().read_linearizable().await?, integration, name) {
         return Ok(meeting);
     }

@@ -9,6 +9,7 @@ use plenary_directory::state::{AccountCommand, AccountRejection, Command, Profil
 use super::view::{ResetAccount, ResetLinkView};
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::credential::{Credential, End};
 use crate::auth::{self, AccountToken, HANDED_LINK_LIFETIME, ResetLink, TokenError, User};
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
@@ -116,21 +117,19 @@ async fn account_of(app: &App, token: &str, client: ClientAddress) -> Result<Acc
         false => dead_link("invalid", "this link is not valid: copy the whole link, or request a new one"),
     })?;
     let state = app.directory().read_linearizable().await?;
-    let is_admin = |by: &UserId| state.account(&link.tenant, by).is_some_and(|by| User::from(by).is_admin());
-    let has_kept_access = |(subject, since)| {
-        let maker = state.owner(subject).filter(|maker| !state.is_former_administrator(&link.tenant, maker));
-        maker.is_some_and(|maker| state.disabled_at(&link.tenant, maker).is_none_or(|at| at < since))
-    };
-    if !link.by.as_ref().is_none_or(is_admin) || !link.maker.is_none_or(has_kept_access) {
-        let message = "the person who created this link is no longer an administrator: request a new one";
-        return Err(dead_link("revoked", message));
-    }
-    if link.key.is_some_and(|key| !state.is_administrator_key(key)) {
-        return Err(dead_link("revoked", "the API key that created this link was revoked: request a new link"));
-    }
     let deleted = || dead_link("used", "the account of this link has been deleted: ask an administrator");
-    let account = state.account(&link.tenant, &link.user).ok_or_else(deleted)?;
-    (account.password_revision == link.replaces).then(|| account.clone()).ok_or_else(used)
+    match Credential::ResetLink(&link).check(&state, app.services.clock.now()) {
+        Ok(()) => state.account(&link.tenant, &link.user).cloned().ok_or_else(deleted),
+        Err(End::Demotion) => Err(dead_link(
+            "revoked",
+            "the person who created this link is no longer an administrator: request a new one",
+        )),
+        Err(End::KeyRevocation) => {
+            Err(dead_link("revoked", "the API key that created this link was revoked: request a new link"))
+        }
+        Err(End::Erasure) => Err(deleted()),
+        Err(_) => Err(used()),
+    }
 }
 
 fn used() -> Problem {

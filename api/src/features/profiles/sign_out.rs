@@ -45,7 +45,7 @@ async fn revoke(app: &App, client: ClientAddress, token: &str) -> bool {
         Ok(
             VerifiedToken::Account(AccountToken { tenant, id, .. }, session)
             | VerifiedToken::Session(User { tenant, id, .. }, _, session),
-        ) => (tenant, id, session),
+        ) => (tenant, id, session.key),
         Ok(VerifiedToken::User(_) | VerifiedToken::Provider(..)) => return false,
         Err(_) => return parse_key(token).is_none(),
     };

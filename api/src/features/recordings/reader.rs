@@ -10,6 +10,7 @@ use plenary_directory::state::{RecordingRejection, State};
 
 use super::shares::{LINK_PREFIX, admits, link_token};
 use crate::app::App;
+use crate::auth::credential::Credential;
 use crate::auth::playback_link::PlaybackLink;
 use crate::auth::recordings::Watcher;
 use crate::auth::{Action, TokenError, User};
@@ -27,10 +28,10 @@ pub(crate) struct Reader {
     pub(crate) meeting: MeetingId,
     /// The id in the path: that of the meeting, or of a share.
     pub(crate) known_id: MeetingId,
-    credential: Credential,
+    proof: Proof,
 }
 
-enum Credential {
+enum Proof {
     /// A user token, a room token or a rejoin token.
     Participant(Box<ParticipantRequest>),
     /// The token from the link in an email invitation, which proves this address.
@@ -43,7 +44,7 @@ enum Credential {
     File(Watcher),
 }
 
-impl Credential {
+impl Proof {
     /// `None` for a token that is not from a link.
     fn from_link(app: &App, token: &str, meeting: MeetingId) -> Result<Option<Self>, Problem> {
         match token.strip_prefix(LINK_PREFIX).map(|rest| app.tokens.verify_playback_link(rest)) {
@@ -63,17 +64,17 @@ impl FromRequestParts<App> for Reader {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Problem> {
         let MeetingPath(meeting) = MeetingPath::from_request_parts(parts, app).await?;
-        let from_link = bearer_token(parts)?.map_or(Ok(None), |token| Credential::from_link(app, token, meeting))?;
-        let credential = if let Some(credential) = from_link {
+        let from_link = bearer_token(parts)?.map_or(Ok(None), |token| Proof::from_link(app, token, meeting))?;
+        let proof = if let Some(proof) = from_link {
             let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
             count_anonymous(app, address)?;
-            credential
+            proof
         } else {
-            Credential::Participant(Box::new(ParticipantRequest::from_request_parts(parts, app).await?))
+            Proof::Participant(Box::new(ParticipantRequest::from_request_parts(parts, app).await?))
         };
         let path = Path::<Vec<String>>::from_request_parts(parts, app).await.ok();
         let known_id = path.and_then(|Path(texts)| input::id(texts.first()?)).ok_or_else(Problem::meeting_not_found)?;
-        Ok(Self { app: app.clone(), meeting, known_id, credential })
+        Ok(Self { app: app.clone(), meeting, known_id, proof })
     }
 }
 
@@ -81,14 +82,14 @@ impl Reader {
     /// The owner of a verified link to a file.
     pub(crate) async fn of_file_link(app: &App, known_id: MeetingId, watcher: Watcher) -> Self {
         let meeting = app.codes.behind_share(known_id).await;
-        Self { app: app.clone(), meeting, known_id, credential: Credential::File(watcher) }
+        Self { app: app.clone(), meeting, known_id, proof: Proof::File(watcher) }
     }
 
     /// The request, if the caller has sent a token of their own.
     pub(crate) fn request(&self) -> Option<&ParticipantRequest> {
-        match &self.credential {
-            Credential::Participant(request) => Some(request),
-            Credential::Invitation(_) | Credential::Share(_) | Credential::Playback(_) | Credential::File(_) => None,
+        match &self.proof {
+            Proof::Participant(request) => Some(request),
+            Proof::Invitation(_) | Proof::Share(_) | Proof::Playback(_) | Proof::File(_) => None,
         }
     }
 
@@ -127,10 +128,10 @@ impl Reader {
 
     /// What the caller is in the meeting, regardless of shares.
     fn own_watcher(&self, state: &State) -> Result<Watcher, Problem> {
-        match &self.credential {
-            Credential::Participant(request) => request.watcher_in(state),
-            Credential::File(watcher) if !watcher.is_by_share() => Ok(*watcher),
-            Credential::Invitation(_) | Credential::Share(_) | Credential::Playback(_) | Credential::File(_) => {
+        match &self.proof {
+            Proof::Participant(request) => request.watcher_in(state),
+            Proof::File(watcher) if !watcher.is_by_share() => Ok(*watcher),
+            Proof::Invitation(_) | Proof::Share(_) | Proof::Playback(_) | Proof::File(_) => {
                 Err(RecordingRejection::NotFound.into())
             }
         }
@@ -139,15 +140,23 @@ impl Reader {
     /// The caller's own right to a recording comes first, because a share has no chat, polls or questions. Only those
     /// who can't download these anyway get a share that allows more.
     fn watcher_of(&self, state: &State, recording: &Recording, own: Option<Watcher>) -> Option<Watcher> {
+        let (meeting, now) = (state.meeting(self.meeting)?, self.app.services.clock.now());
+        if let Proof::File(watcher) = self.proof {
+            Credential::RecordingLink(watcher, recording, meeting).check(state, now).ok()?;
+        }
         let by_share = || {
-            if let Credential::Playback(link) = self.credential {
-                return link.watcher(state, state.meeting(self.meeting)?, self.app.services.clock.now());
+            if let Proof::Playback(link) = &self.proof {
+                return Credential::PlaybackLink(link, recording, meeting)
+                    .check(state, now)
+                    .ok()
+                    .map(|()| link.watcher());
             }
-            if let Credential::File(watcher @ Watcher::Platform { .. }) = self.credential {
+            if let Proof::File(watcher @ Watcher::Platform { .. }) = self.proof {
                 return Some(watcher);
             }
             let share = state.recording_share(self.meeting, recording.id)?;
-            let is_admitted = share.is_open(self.app.services.clock.now()) && self.is_in_audience(state, share);
+            let is_admitted = Credential::Share(share, recording, meeting).check(state, now).is_ok()
+                && self.is_in_audience(state, share);
             is_admitted.then_some(Watcher::Shared(share.revision))
         };
         let own_access = own.and_then(|own| own.access(state, recording));
@@ -160,8 +169,8 @@ impl Reader {
 
     fn is_in_audience(&self, state: &State, share: &RecordingShare) -> bool {
         let Some(meeting) = state.meeting(self.meeting) else { return false };
-        match &self.credential {
-            Credential::Participant(request) => {
+        match &self.proof {
+            Proof::Participant(request) => {
                 let is_invited_guest = || {
                     let is_admitted =
                         request.participant(state).is_some() && request.may(state, Action::ViewRecordings);
@@ -171,14 +180,14 @@ impl Reader {
                 };
                 request.user().map_or_else(is_invited_guest, |user| admits(state, meeting, share, user))
             }
-            Credential::Invitation(address) => {
+            Proof::Invitation(address) => {
                 User::invited_at(state, meeting, address).is_some_and(|guest| admits(state, meeting, share, &guest))
             }
-            Credential::Share(token) => {
+            Proof::Share(token) => {
                 link_token(share).is_some_and(|own| verify_slices_are_equal(own.as_bytes(), token.as_bytes()).is_ok())
             }
-            Credential::Playback(_) => false,
-            Credential::File(watcher) => *watcher == Watcher::Shared(share.revision),
+            Proof::Playback(_) => false,
+            Proof::File(watcher) => *watcher == Watcher::Shared(share.revision),
         }
     }
 }

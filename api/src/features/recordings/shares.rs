@@ -4,7 +4,7 @@
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use plenary_directory::model::{
-    Meeting, Recording, RecordingAccess, RecordingId, RecordingShare, ShareAudience, Timestamp,
+    Meeting, MeetingId, Recording, RecordingAccess, RecordingId, RecordingShare, ShareAudience, Timestamp,
 };
 use plenary_directory::state::{Command, RecordingRejection, ShareCommand, State};
 use schemars::JsonSchema;
@@ -42,7 +42,8 @@ pub(crate) const RECORDING_ACCESSES: [(&str, RecordingAccess); 4] = [
 ];
 
 const ACCESS_DESCRIPTION: &str = "Replaces the meeting's `recording_access` for this recording. It also applies to \
-    links that attendees already have, but not to a share. Administrators can do this too.";
+    links that attendees already have, but not to a share, except in a learning platform's meeting. \
+    Administrators can do this too.";
 
 const SHARE_DESCRIPTION: &str = "The audience can play the recording and read its transcript, and gets nothing else of \
     the meeting. They use their own token, the token of their email invitation, or for `anyone` the token after \
@@ -157,6 +158,7 @@ async fn share(
         let message = "`expires_at` must be in the future";
         return Err(Problem::of_field(Code::ValidationFailed, "expires_at", "out_of_range", message));
     }
+    check_platform(&app.directory().read_local(), meeting, recording, audience)?;
     // Cluster version 3 can't store a level, and gives every share this one.
     let has_levels = app.directory().read_local().cluster_version() >= 4;
     let access = access.filter(|access| has_levels || *access != RecordingAccess::Tracks);
@@ -169,6 +171,25 @@ async fn share(
     let (stored, share) =
         state.recording(meeting, recording).zip(state.recording_share(meeting, recording)).ok_or_else(withdrawn)?;
     Ok(ApiResponse::new(revision, ShareView::new(app, &site, stored, share)).with_message("Recording shared"))
+}
+
+/// Refuses a share that would not work, because of what a learning platform has decided about the recording.
+fn check_platform(
+    state: &State,
+    id: MeetingId,
+    recording: RecordingId,
+    audience: ShareAudience,
+) -> Result<(), Problem> {
+    let Some(origin) = state.platform_meeting(id) else { return Ok(()) };
+    let records = state.recording(id, recording).zip(state.meeting(id));
+    let message = if records.is_some_and(|(recording, meeting)| state.is_withheld(recording, meeting)) {
+        "this recording is unpublished: publish it in the learning platform first"
+    } else if origin.is_protected && audience == ShareAudience::Anyone {
+        "the learning platform protects this recording from public links: change that there first"
+    } else {
+        return Ok(());
+    };
+    Err(Problem::new(Code::Unprocessable, message))
 }
 
 async fn withdraw(

@@ -404,7 +404,7 @@ impl ViewBuilder<'_> {
     fn link(&self, recording: &Recording, file: &str) -> Option<String> {
         let (app, meeting, id) = (self.app, self.id_in_links(recording), recording.id);
         let link = RecordingLink { meeting, recording: id, file: file.to_owned(), watcher: self.watcher };
-        let key = app.tokens.issue_recording_link(link, app.services.clock.now()).ok()?;
+        let key = app.tokens.issue_recording_link(&link, app.services.clock.now()).ok()?;
         Some(self.site.link(app, &format!("/api/meeting/{meeting}/recordings/{id}/files/{file}?key={key}")))
     }
 

@@ -18,6 +18,7 @@ use serde::Serialize;
 use super::link::digest_of;
 use super::view::stream_state;
 use crate::app::App;
+use crate::auth::credential::Credential;
 use crate::features::branding::routes::logo_response;
 use crate::features::branding::view::BrandingView;
 use crate::http::assets::watch_page;
@@ -77,6 +78,7 @@ async fn file(app: App, Path((secret, name)): Path<(String, String)>) -> Respons
 
 async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
     let (state, link) = (app.directory().read_local(), digest_of(secret));
+    Credential::WatchLink(link).check(&state, app.services.clock.now()).ok()?;
     let meeting = state.listed_meeting(state.watched_meeting(link)?)?;
     let (media_type, caching) = match name.rsplit_once('.')? {
         ("status", "json") => {

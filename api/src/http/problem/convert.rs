@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use plenary_directory::directory::{ProposeError, ReadError};
+use plenary_directory::state::AccountRejection;
 
 use super::{Code, Problem};
+use crate::auth::credential::End;
 use crate::auth::{PasswordError, TokenError};
 use crate::limits::background::Interrupted;
 
@@ -66,6 +68,28 @@ impl From<TokenError> for Problem {
             }
         };
         Self::of_field(code, "Authorization", fault, message)
+    }
+}
+
+/// For a user token or a key.
+impl From<End> for Problem {
+    #[expect(clippy::wildcard_enum_match_arm, reason = "after any other end, the caller needs a new token")]
+    fn from(end: End) -> Self {
+        match end {
+            End::Disabling => AccountRejection::Disabled.into(),
+            End::Expiry => TokenError::Expired.into(),
+            End::Inactivity => {
+                let message = "you were signed out for inactivity: sign in again, and report activity with POST \
+                    /api/auth/activity";
+                Self::of_field(Code::TokenExpired, "Authorization", "idle", message)
+            }
+            End::Demotion => {
+                let message =
+                    "the person who created this key is no longer an administrator: ask an administrator for a new key";
+                Self::of_field(Code::InvalidToken, "Authorization", "revoked", message)
+            }
+            _ => TokenError::Invalid.into(),
+        }
     }
 }
 

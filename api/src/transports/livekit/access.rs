@@ -6,7 +6,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Uri};
 use plenary_directory::directory::Written;
 use plenary_directory::model::{KeyId, LiveKitKey, MeetingId, Timestamp, UserId};
-use plenary_directory::state::{Command, Secret, State};
+use plenary_directory::state::{Command, State};
 use url::{Host, Url, form_urlencoded};
 use uuid::Uuid;
 
@@ -15,9 +15,9 @@ use super::token::{self, Claims, DEVELOPMENT_KEY};
 use crate::app::App;
 use crate::auth::DEFAULT_TENANT;
 use crate::auth::audit::{Actor, AuditContext};
+use crate::auth::credential::Credential;
 use crate::client_address::ClientAddress;
 use crate::http::caller::{count_anonymous, count_request};
-use crate::http::policy::check_maker;
 use crate::http::problem::{Code, Problem};
 
 /// The holder of a valid access token.
@@ -68,7 +68,7 @@ pub(super) async fn authenticate(app: &App, parts: &Parts, address: ClientAddres
     };
     let key = Key::open(key.ok_or_else(unknown)?, &app.signing_secrets).ok_or_else(Problem::internal)?;
     let claims = token::verify(token.trim(), &key, app.services.clock.now())?;
-    check_maker(&app.directory().read_local(), &key.tenant, Secret::LiveKitKey(key.id))?;
+    Credential::LiveKitKey(&key).check(&app.directory().read_local(), app.services.clock.now())?;
     Ok(Access { key, claims, address })
 }
 
@@ -97,9 +97,7 @@ impl Access {
 
     /// Whether an administrator has revoked the key, or its maker has lost that role, since the request began.
     pub(super) fn is_revoked(&self, state: &State) -> bool {
-        !self.key.id.uuid().is_nil()
-            && (state.livekit_key(self.key.id).is_none()
-                || state.is_suspended(&self.key.tenant, Secret::LiveKitKey(self.key.id)))
+        Credential::LiveKitKey(&self.key).check(state, state.now()).is_err()
     }
 
     /// Proposes a command, with the key as its author in the audit trail.

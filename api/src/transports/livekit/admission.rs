@@ -97,6 +97,7 @@ fn request_of(state: &State, access: &Access, meeting: MeetingId, id: UserId) ->
         invitation: None,
         request: None,
         rejoin: None,
+        key: None,
         recording_consent: client::consent_in(&claims.attributes, client::CONSENT)
             .or_else(|| has_answered.then_some(false)),
         streaming_consent: client::consent_in(&claims.attributes, client::STREAMING_CONSENT)

@@ -98,6 +98,7 @@ pub(super) async fn finish(
     room::count(&app, &launch, &parts)?;
     let nonce = app.pseudonyms.of_session_label("lti", &login.nonce);
     let revision = use_once(&app, nonce, EndedSessions::default()).await?.ok_or(LaunchError::Replayed)?;
+    let launch = Launch { revision: Some(revision), ..launch };
     Ok(ApiResponse::new(revision, Finished { token: app.tokens.issue_lti(LtiToken::Launch(launch), now)? }))
 }
 

@@ -8,11 +8,12 @@ use axum::http::request::Parts;
 use plenary_directory::model::{
     Recording, RecordingAccess, RecordingId, RecordingStatus, Role, TenantId, Timestamp, UserId,
 };
-use plenary_directory::state::{AccountRejection, Command, RecordingRejection, ShareCommand, State};
+use plenary_directory::state::{Command, RecordingRejection, ShareCommand, State};
 use serde::Serialize;
 
 use super::{ROOM_PAGE, registration};
 use crate::app::App;
+use crate::auth::credential::Credential;
 use crate::auth::lti::{Launch, LtiToken};
 use crate::client_address::ClientAddress;
 use crate::features::integrations::{Integration, LinkRequest, Playback};
@@ -27,7 +28,9 @@ use crate::http::revision::Consistency;
 
 /// The bearer of a launch's token, whose registration is still valid.
 pub(super) struct Visitor {
+    /// Its `room` is that of the visitor's course.
     launch: Launch,
+    user: UserId,
     integration: Integration,
     state: Arc<State>,
 }
@@ -84,11 +87,12 @@ impl FromRequestParts<App> for Visitor {
         let consistency = if parts.method.is_safe() { Consistency::Local } else { Consistency::Linearizable };
         let state = consistency.state(app).await?;
         let integration = Integration::new(app, registration::by_key(&state, launch.key)?.0, client)?;
-        let user = UserId::of_integration_user(&integration.key.user, &launch.user);
-        if user.is_some_and(|user| state.is_disabled(&integration.key.tenant, &user)) {
-            return Err(AccountRejection::Disabled.into());
-        }
-        Ok(Self { launch, integration, state })
+        let user = UserId::of_integration_user(&integration.key.user, &launch.user).ok_or_else(|| {
+            Problem::new(Code::SignInFailed, "the platform's id for you is not printable: tell your administrator")
+        })?;
+        Credential::LtiPage(&launch, &integration.key.tenant, &user).check(&state, app.services.clock.now())?;
+        let room = rooms::of_context(app, &state, &integration, &launch.room, launch.context.as_deref()).await?;
+        Ok(Self { launch: Launch { room, ..launch }, user, integration, state })
     }
 }
 
@@ -104,7 +108,7 @@ impl Visitor {
         let meeting = self.state.listed_meeting(recording.meeting)?;
         // What a group has said in its breakout room is not for the whole course.
         let published = recording.room.is_none() && !self.state.is_withheld(recording, &meeting);
-        let playback = if self.launch.is_instructor { Playback::ForHost } else { Playback::Temporary };
+        let playback = if self.launch.is_instructor { Playback::ForHost(&self.user) } else { Playback::Temporary };
         (published || self.launch.is_instructor).then(|| RecordingView {
             id: recording.id,
             started_at: recording.started_at,
@@ -120,14 +124,14 @@ impl Visitor {
 pub(super) async fn read(app: App, site: Site, visitor: Visitor) -> ApiResponse<RoomView> {
     let mut recordings: Vec<_> = visitor.recordings().filter_map(|one| visitor.view(&app, &site, one)).collect();
     recordings.sort_by_key(|one| Reverse(one.started_at));
-    let Visitor { launch: Launch { room, title, name, is_instructor, .. }, integration, state } = visitor;
+    let Visitor { launch: Launch { room, title, name, is_instructor, .. }, integration, state, .. } = visitor;
     let (campus_id, is_running) =
         (integration.key.tenant.clone(), rooms::running(&state, &integration, &room).is_some());
     ApiResponse::new(state.revision(), RoomView { campus_id, title, name, is_instructor, is_running, recordings })
 }
 
 /// `GET /lti/running`. A whole lecture polls this, so it must stay cheap.
-pub(super) async fn is_running(Visitor { launch, integration, state }: Visitor) -> ApiResponse<Running> {
+pub(super) async fn is_running(Visitor { launch, integration, state, .. }: Visitor) -> ApiResponse<Running> {
     ApiResponse::new(
         state.revision(),
         Running { is_running: rooms::running(&state, &integration, &launch.room).is_some() },
@@ -138,7 +142,7 @@ pub(super) async fn is_running(Visitor { launch, integration, state }: Visitor) 
 pub(super) async fn join(
     app: App,
     site: Site,
-    Visitor { launch, integration, state }: Visitor,
+    Visitor { launch, integration, state, .. }: Visitor,
     body: JsonObject,
 ) -> Result<ApiResponse<Joined>, Problem> {
     let name = body.read(|fields| {
@@ -146,7 +150,8 @@ pub(super) async fn join(
         fields.require("name", launch.name.or(typed))
     })?;
     let (meeting, role) = if launch.is_instructor {
-        (rooms::open(&app, &integration, &launch.room, &launch.title.unwrap_or_default()).await?, Role::Host)
+        let (title, context) = (launch.title.unwrap_or_default(), launch.context.as_deref());
+        (rooms::open(&app, &integration, &launch.room, context, &title).await?, Role::Host)
     } else {
         let not_started = || Problem::new(Code::MeetingNotLive, "the meeting has not started: wait for an instructor");
         (rooms::running(&state, &integration, &launch.room).ok_or_else(not_started)?, Role::Attendee)

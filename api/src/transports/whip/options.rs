@@ -113,6 +113,7 @@ impl Options {
             invitation: None,
             request: None,
             rejoin: None,
+            key: None,
             recording_consent: consents.recording,
             streaming_consent: consents.streaming,
         })

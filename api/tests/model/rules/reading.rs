@@ -57,6 +57,11 @@ impl Facts {
         (is_invited || has_attended) && end.is_none_or(|end| item.at < *end) && !meeting.shuts_out(who)
     }
 
+    /// In a platform's meeting, a recording that attendees don't get can't be shared either.
+    pub(crate) fn is_unpublished(&self, meeting: &Meeting, recording: &Item) -> bool {
+        self.kind.is_platform() && (recording.is_for_hosts || meeting.has(Limit::RecordingsForHosts))
+    }
+
     pub(crate) fn is_shared(&self, recording: &Item) -> bool {
         self.credentials.iter().filter(|one| self.is_valid(one)).any(|one| {
             matches!(one.secret, Secret::ShareLink(meeting, item) if self.meetings[meeting].items[item].id == recording.id)

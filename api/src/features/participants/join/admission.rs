@@ -6,6 +6,7 @@ use plenary_directory::state::{Place, Rejection, Standing, State};
 use super::{JoinRequest, account_name};
 use crate::app::App;
 use crate::auth::User;
+use crate::auth::credential::Credential;
 use crate::auth::password_link::is_password_link;
 use crate::auth::standing::password_version;
 use crate::features::participants::rejoin::{is_back, standing_of_joiner};
@@ -77,7 +78,8 @@ pub(super) async fn check_join_in(
     let skips_password = is_known || !standing.needs_password();
     // The password comes first, so that those without it learn nothing else.
     let decision = decide(state, meeting, &standing, user, request);
-    let has_link = request.invitation.as_ref().is_some_and(|secret| app.tokens.passes_password(meeting, secret));
+    let link = request.invitation.as_ref().map(|secret| Credential::PasswordLink(secret, meeting, &app.tokens));
+    let has_link = link.is_some_and(|link| link.check(state, app.services.clock.now()).is_ok());
     if let (Some(hash), false) = (&meeting.password_hash, skips_password || has_link) {
         let given = request.password.as_deref().filter(|given| !given.is_empty());
         // After too many wrong passwords, the IP address is locked out for a while, and its passwords are not

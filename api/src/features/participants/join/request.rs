@@ -1,6 +1,6 @@
 //! The parameters of a join.
 
-use plenary_directory::model::{Device, IdempotencyKey};
+use plenary_directory::model::{Device, IdempotencyKey, KeyId};
 
 use crate::auth::{Rejoin, invitation_token};
 use crate::client_address::ClientAddress;
@@ -31,6 +31,8 @@ pub(crate) struct JoinRequest {
     pub(crate) request: Option<IdempotencyKey>,
     /// The rejoin token of a returning participant.
     pub(crate) rejoin: Option<Rejoin>,
+    /// The API key with whose revocation the room token ends.
+    pub(crate) key: Option<KeyId>,
     /// Whether an automated client consents to having its media recorded.
     pub(crate) recording_consent: Option<bool>,
     /// Likewise, to having it streamed.
@@ -90,6 +92,7 @@ impl JoinRequest {
             invitation,
             request: None,
             rejoin: None,
+            key: None,
             recording_consent,
             streaming_consent,
             is_vouched_for: false,

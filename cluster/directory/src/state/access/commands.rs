@@ -207,6 +207,7 @@ impl Command {
                 PlatformCommand::EndDue { .. } => changes_access(NONE),
                 PlatformCommand::UpdateRecording { .. } | PlatformCommand::AddDocuments { .. } => keeps_access(HOST),
                 PlatformCommand::StoreDocument { .. }
+                | PlatformCommand::ClaimRoom { .. }
                 | PlatformCommand::FailDocument { .. }
                 | PlatformCommand::DeleteDocument { .. }
                 | PlatformCommand::RecordCallback { .. } => keeps_access(NONE),

@@ -34,6 +34,8 @@ pub struct PlatformMeeting {
     pub metadata: Vec<(String, String)>,
     /// Whether playback links expire.
     pub is_protected: bool,
+    /// The hash of the course to which the room belongs. It is the same in all meetings of a room.
+    pub context: Option<String>,
 }
 
 /// What a platform has set for a running meeting, beyond the meeting's own settings.
@@ -114,9 +116,14 @@ pub enum PlatformCommand {
         kind: CallbackKind,
         retry_at: Option<Timestamp>,
     },
+    /// Gives the room of a meeting to a course, unless it belongs to one.
+    ClaimRoom {
+        meeting: MeetingId,
+        context: String,
+    },
 }
 
-struct_layout!(PlatformMeeting { tenant, application, room, metadata, is_protected });
+struct_layout!(PlatformMeeting { tenant, application, room, metadata, is_protected } since 6 { context });
 struct_layout!(RoomSettings {
     attendee_password,
     moderator_password,
@@ -139,6 +146,7 @@ enum_layout!(PlatformCommand {
     5 since 5: FailDocument { meeting, document, error },
     6 since 5: DeleteDocument { meeting, document },
     7 since 5: RecordCallback { meeting, kind, retry_at },
+    8 since 6: ClaimRoom { meeting, context },
 });
 
 impl FeatureCommand for PlatformCommand {
@@ -153,7 +161,7 @@ impl FeatureCommand for PlatformCommand {
             Self::Open { meeting, .. } => Properties::audited_in("meeting.create", meeting.id),
             Self::UpdateRecording { meeting, .. } => Properties::audited_in("recording.update", *meeting),
             Self::AddDocuments { meeting, .. } => Properties::audited_in("file.upload", *meeting),
-            Self::StoreDocument { .. } => Properties::default(),
+            Self::StoreDocument { .. } | Self::ClaimRoom { .. } => Properties::default(),
             Self::EndDue { .. }
             | Self::FailDocument { .. }
             | Self::DeleteDocument { .. }
@@ -196,6 +204,7 @@ impl FeatureCommand for PlatformCommand {
             Self::FailDocument { meeting, document, error } => state.fail_document(*meeting, *document, error)?,
             Self::DeleteDocument { meeting, document } => state.delete_document(*meeting, *document),
             Self::RecordCallback { meeting, kind, retry_at } => state.record_callback(*meeting, *kind, *retry_at),
+            Self::ClaimRoom { meeting, context } => state.claim_room(*meeting, context),
         }
         Ok(Applied::Done)
     }

@@ -14,6 +14,9 @@ const EMPTY_MS: u64 = 5 * 60_000;
 /// A person who has got a link keeps an empty meeting open for this many milliseconds, to set up their devices.
 const ARRIVAL_MS: u64 = 15 * 60_000;
 
+/// The first cluster version in which a room belongs to a context.
+const CONTEXTS_SINCE: u8 = 6;
+
 fn room_key(tenant: &TenantId, application: &UserId, room: &str) -> RoomKey {
     ((tenant.clone(), application.clone()), room.to_owned())
 }
@@ -60,6 +63,34 @@ impl State {
         own.map(|(_, meeting)| *meeting).collect()
     }
 
+    /// The oldest meeting of a room.
+    #[must_use]
+    pub fn first_room_meeting(
+        &self,
+        tenant: &TenantId,
+        application: &UserId,
+        room: &str,
+    ) -> Option<(MeetingId, &PlatformMeeting)> {
+        let key = room_key(tenant, application, room);
+        let meeting = self.room_meetings.prefixed(&key, None).map(|((_, meeting), ())| *meeting).next()?;
+        Some((meeting, self.platform_meeting(meeting)?))
+    }
+
+    /// Whether [`PlatformCommand::ClaimRoom`] can be proposed.
+    #[must_use]
+    pub fn stores_room_contexts(&self) -> bool {
+        self.cluster_version() >= CONTEXTS_SINCE
+    }
+
+    /// Each meeting keeps the context, so that it lasts exactly as long as the room has something to show.
+    pub(super) fn claim_room(&mut self, meeting: MeetingId, context: &str) {
+        let Some(row) = self.platform_meeting(meeting).filter(|row| row.context.is_none()) else { return };
+        for id in self.room_meetings(&row.tenant, &row.application, Some(&row.room)) {
+            let Some(row) = self.platform_meeting(id).cloned() else { continue };
+            self.platform_meetings.insert(id, Arc::new(PlatformMeeting { context: Some(context.to_owned()), ..row }));
+        }
+    }
+
     pub(super) fn open_platform_room(
         &mut self,
         room: &str,
@@ -74,7 +105,8 @@ impl State {
         let metadata = merged(Vec::new(), metadata)?;
         self.create_meeting(new)?;
         let ((tenant, application), room) = key.clone();
-        let row = PlatformMeeting { tenant, application, room, metadata, is_protected: false };
+        let context = self.first_room_meeting(&tenant, &application, &room).and_then(|(_, one)| one.context.clone());
+        let row = PlatformMeeting { tenant, application, room, metadata, is_protected: false, context };
         self.platform_meetings.insert(new.id, Arc::new(row));
         self.room_meetings.insert((key.clone(), new.id), ());
         self.open_rooms.insert(key, new.id);
