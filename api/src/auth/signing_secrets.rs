@@ -53,14 +53,14 @@ impl SigningSecrets {
         }
     }
 
-    pub(crate) fn protect_platform(&self, key: KeyId, secret: &str) -> Platform {
-        Platform::BigBlueButton { sealed_secret: self.seal(&platform_label(key), secret.as_bytes()) }
+    pub(crate) fn protect_platform(&self, key: KeyId, secret: &str, doubts_user_ids: bool) -> Platform {
+        Platform::BigBlueButton { sealed_secret: self.seal(&platform_label(key), secret.as_bytes()), doubts_user_ids }
     }
 
     /// The shared secret of a key for BigBlueButton's API. `None` for other keys.
     #[must_use]
     pub fn of_platform(&self, key: &ApiKey) -> Option<Vec<u8>> {
-        let Some(Platform::BigBlueButton { sealed_secret }) = &key.platform else { return None };
+        let Some(Platform::BigBlueButton { sealed_secret, .. }) = &key.platform else { return None };
         self.open(&platform_label(key.id), sealed_secret)
     }
 

@@ -72,6 +72,18 @@ async fn the_next_leader_repeats_a_refused_callback_with_the_other_secret() {
 }
 
 #[tokio::test]
+async fn a_recording_that_the_platform_has_changed_is_not_announced_again() {
+    for (call, query) in [("publishRecordings", "publish=true"), ("updateRecordings", "protect=true")] {
+        let lms = Platform::new().await;
+        lms.site.answer(500, "");
+        let id = lms.record_class(READY).await;
+        failed(&lms).await;
+        lms.call(call, &format!("recordID={id}&{query}")).await;
+        assert_eq!(lms.state().callbacks().count(), 0, "{call}");
+    }
+}
+
+#[tokio::test]
 async fn no_callback_goes_to_a_private_network() {
     let lms = Platform::new().await;
     lms.create(&format!("meta_endCallbackUrl={}", lms.server.url.replace("ws://", "https://"))).await;

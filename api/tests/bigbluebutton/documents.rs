@@ -101,3 +101,27 @@ async fn a_silent_platform_does_not_hold_up_the_downloads_of_another() {
     lms.post("create", "meetingID=maths", &modules(LINKED)).await;
     assert_eq!(lms.documents(&lms.enter(TEACHER).await).await[0]["status"], "ready");
 }
+
+#[tokio::test]
+async fn a_body_has_few_and_short_tags() {
+    let lms = Platform::new().await;
+    let long = format!("<document url='https://lms.example/{}'/>", "a".repeat(20_000));
+    for body in ["<a>".repeat(100_000), "<a/>".repeat(1_000), long] {
+        assert!(lms.post("create", "meetingID=maths", &modules(&body)).await.at("message").contains("1000 elements"));
+    }
+}
+
+#[tokio::test]
+async fn a_large_document_with_line_breaks_arrives_unchanged() {
+    let (lms, content) = (Platform::new().await, PDF.repeat(10_001) + "!");
+    let base64 = BASE64_STANDARD.encode(&content);
+    let lines: Vec<_> = base64.as_bytes().chunks(75).map(String::from_utf8_lossy).collect();
+    let documents = ["\n", "&#13;\n"].map(|end| format!("<document name='a.pdf'>{}</document>", lines.join(end)));
+    lms.post("create", "meetingID=maths", &modules(&documents.concat())).await;
+    let teacher = lms.enter(TEACHER).await;
+    let stored = lms.documents(&teacher).await;
+    for id in [&stored[0]["id"], &stored[1]["id"]] {
+        let url = format!("/api/meeting/{}/platform/documents/{}", teacher.meeting, text(id));
+        assert!(lms.world().ask("GET", &url, Some(&teacher.token), None).await.text == content);
+    }
+}

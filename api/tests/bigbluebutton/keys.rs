@@ -1,7 +1,8 @@
 //! Checksums, and what belongs to a shared secret.
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA384, SHA512};
-use serde_json::Value;
+use plenary_directory::model::ParticipantStatus;
+use serde_json::{Value, json};
 
 use super::platform::{Platform, STUDENT, TEACHER, Xml, signed};
 use crate::support::campus::{as_admin, text};
@@ -77,4 +78,22 @@ async fn a_replaced_secret_keeps_rooms_people_and_recordings() {
     assert_eq!((lms.create("").await, lms.arrive(STUDENT).await.id), (meeting, student.id));
     assert_eq!(lms.call("getRecordings", "").await.recorded("recordID"), listed.recorded("recordID"));
     assert!(lms.plays(listed.recorded("playback/format/url")).await);
+}
+
+#[tokio::test]
+async fn a_user_id_skips_the_waiting_room_unless_it_is_a_visitors_or_the_administrator_doubts_it() {
+    let mut lms = Platform::new().await;
+    lms.choose_policy("school").await;
+    lms.create("").await;
+    let waits = async |lms: &Platform, who: &str| {
+        lms.participant(&lms.arrive(&format!("fullName=Kim&{who}")).await).status == ParticipantStatus::Waiting
+    };
+    assert!(!waits(&lms, "role=VIEWER&userID=gl-1").await);
+    assert!(waits(&lms, "role=VIEWER&userID=gl-guest-2").await);
+    let key = json!({"name": "Rooms", "application": "moodle", "platform": "bigbluebutton", "trust_user_ids": false});
+    lms.key = as_admin(lms.world(), "POST", "keys", key).await;
+    assert_eq!(lms.key["trust_user_ids"], false);
+    assert!(waits(&lms, "role=VIEWER&userID=3").await);
+    assert!(!waits(&lms, "role=VIEWER&userID=4&guest=false").await);
+    assert!(!waits(&lms, "role=MODERATOR&userID=5").await);
 }

@@ -2,6 +2,7 @@
 
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::Role;
+use plenary_directory::state::{Command, Quota, QuotaCommand, QuotaSetting};
 use serde_json::{Value, json};
 
 use crate::support::campus::{succeed, text};
@@ -182,6 +183,43 @@ async fn a_replaced_key_keeps_its_users_and_ends_its_links() {
 }
 
 #[tokio::test]
+async fn a_revoked_key_ends_the_room_tokens_of_those_who_have_left_or_not_begun_to_watch() {
+    let app = Application::new(json!({})).await;
+    let room_token = async |token: &Value, audience: bool| {
+        app.ask(token, "POST", "/join", json!({"audience": audience})).await.json()["data"].take()
+    };
+    let viewer = room_token(&app.link("bob", "attendee").await["token"], true).await["access_token"].take();
+    let mut hosts = Vec::new();
+    for token in [&app.link("ada", "host").await["token"], &app.key["key"]] {
+        let mut joined = room_token(token, false).await;
+        app.world().connect(&app.lesson.id, &text(&joined["participant_id"])).await;
+        hosts.push(joined["access_token"].take());
+    }
+    assert_eq!(app.ask(&viewer, "GET", "/chat", Value::Null).await.status, 200);
+    app.by_admin("DELETE", &format!("keys/{}", text(&app.key["id"])), Value::Null).await;
+    assert_eq!(app.ask(&viewer, "GET", "/chat", Value::Null).await.code(), "INVALID_TOKEN");
+    for token in &hosts {
+        assert_eq!(app.ask(token, "POST", "/leave", json!({})).await.status, 200, "the call goes on");
+        assert_eq!(app.ask(token, "GET", "/chat", Value::Null).await.code(), "INVALID_TOKEN");
+        let join = json!({"type": "join", "token": token, "meeting": app.lesson.id});
+        assert_eq!(app.lesson.server.connect().await.ask(join).await["code"], "INVALID_TOKEN");
+    }
+}
+
+#[tokio::test]
+async fn a_quota_limits_unused_links_but_keeps_nobody_out_who_has_one() {
+    let app = Application::new(json!({})).await;
+    let quota = QuotaCommand::SetQuotas(vec![(Quota::MeetingBytes, QuotaSetting { limit: 1, is_default: false })]);
+    app.world().directory.propose(None, Command::Quota(quota)).await.unwrap();
+    for user in 0..100 {
+        app.link(&user.to_string(), "attendee").await;
+    }
+    assert_eq!(app.try_link(&app.key, "late", "attendee").await.code(), "QUOTA_REACHED");
+    app.enter("0", "attendee").await;
+    app.link("late", "attendee").await;
+}
+
+#[tokio::test]
 async fn a_new_link_keeps_a_promotion_unless_it_has_another_role() {
     let app = Application::new(json!({})).await;
     let (ada, bob) = (app.enter("ada", "host").await, app.enter("bob", "attendee").await);
@@ -272,6 +310,7 @@ async fn wrong_keys_and_links_name_their_field() {
         (json!({"application": "campus", "user_type": "student"}), "user_type"),
         (json!({"platform": "bigbluebutton"}), "application"),
         (json!({"application": "app", "platform": "lti"}), "lti"),
+        (json!({"application": "app", "trust_user_ids": false}), "trust_user_ids"),
     ] {
         key["name"] = json!("App");
         assert_eq!(app.world().ask("POST", "/api/keys", Some(&admin), Some(&key)).await.paths(), [field], "{key}");

@@ -314,6 +314,8 @@ export interface ApiKey {
   name: string;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
+  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
   user_type: string | null;
@@ -516,6 +518,8 @@ export interface CreatedApiKey {
   name: string;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
+  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
   user_type: string | null;
@@ -1140,6 +1144,8 @@ export interface ListedApiKey {
   name: string;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
+  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
   user_name: string | null;

@@ -6,7 +6,7 @@ use serde::Serialize;
 use url::Url;
 
 use crate::app::App;
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::problem::{Code, Problem};
 
 /// Canvas has a deployment for each account or course that installs a tool.
@@ -34,6 +34,7 @@ pub(super) struct Application {
     pub(super) user: UserId,
     pub(super) platform: Option<PlatformName>,
     pub(super) lti: Option<LtiRegistration>,
+    pub(super) doubts_user_ids: bool,
 }
 
 impl Application {
@@ -46,6 +47,13 @@ impl Application {
         );
         fields.about("platform", "Makes this the key of a learning platform, which the REST API does not accept.");
         fields.about("lti", "The platform's details, if `platform` is `lti`.");
+        fields.about(
+            "trust_user_ids",
+            "Whether everyone with a `userID` is known to a `bigbluebutton` platform, and so skips the waiting \
+             room. If not, only moderators and viewers with `guest=false` do. Default: true.",
+        );
+        let doubts_user_ids =
+            fields.protective(Protective::when("trust_user_ids", false), Fields::boolean) == Some(false);
         let name = fields.text("application", 1..=40);
         let names = [("bigbluebutton", PlatformName::BigBlueButton), ("lti", PlatformName::Lti)];
         let (platform, lti) = (fields.choice("platform", &names), fields.object("lti", read_registration));
@@ -60,8 +68,10 @@ impl Application {
             ("application", "a platform's key needs `application`, such as `moodle`")
         } else if lti.is_some() != (platform == Some(PlatformName::Lti)) {
             ("lti", "send `lti` if, and only if, `platform` is `lti`")
+        } else if doubts_user_ids && platform != Some(PlatformName::BigBlueButton) {
+            ("trust_user_ids", "`trust_user_ids` applies only if `platform` is `bigbluebutton`")
         } else {
-            return Some(Self { user: application?, platform, lti: lti.flatten() });
+            return Some(Self { user: application?, platform, lti: lti.flatten(), doubts_user_ids });
         };
         fields.add_error(field, "not_allowed", message);
         None

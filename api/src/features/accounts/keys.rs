@@ -74,7 +74,7 @@ pub(crate) async fn create(
         (platform, text) = match application.platform {
             Some(PlatformName::BigBlueButton) => {
                 let secret = shared_secret()?;
-                (Some(app.signing_secrets.protect_platform(id, &secret)), secret)
+                (Some(app.signing_secrets.protect_platform(id, &secret, application.doubts_user_ids)), secret)
             }
             Some(PlatformName::Lti) => (application.lti.map(Platform::Lti), String::new()),
             None => (None, text),

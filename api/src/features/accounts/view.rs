@@ -49,6 +49,9 @@ pub(crate) struct ApiKeyView {
     platform: Option<PlatformName>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lti: Option<LtiRegistration>,
+    /// Present, and false, if a `userID` from this platform does not let its user skip the waiting room.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trust_user_ids: Option<bool>,
 }
 
 impl ApiKeyView {
@@ -57,7 +60,20 @@ impl ApiKeyView {
         let (application, platform) =
             (user.integration_name().map(str::to_owned), key.platform.as_ref().map(Into::into));
         let lti = if let Some(Platform::Lti(registration)) = &key.platform { Some(registration.clone()) } else { None };
-        Self { id, name, user_id: user, user_type, created_at, expires_at, created_by, application, platform, lti }
+        let trust_user_ids = key.platform.as_ref().is_some_and(Platform::doubts_user_ids).then_some(false);
+        Self {
+            id,
+            name,
+            user_id: user,
+            user_type,
+            created_at,
+            expires_at,
+            created_by,
+            application,
+            platform,
+            lti,
+            trust_user_ids,
+        }
     }
 }
 

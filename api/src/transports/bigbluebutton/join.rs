@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::http::header::LOCATION;
 use axum::response::{IntoResponse, Response};
-use plenary_directory::model::Role;
+use plenary_directory::model::{Platform, Role};
 use plenary_directory::state::{GuestPolicy, RoomSettings};
 use uuid::Uuid;
 
@@ -17,6 +17,9 @@ use crate::http::problem::Problem;
 
 /// Begins the random ids of people for whom the platform has sent none.
 pub(super) const ANONYMOUS: &str = "anonymous-";
+
+/// Begins the random ids that Greenlight sends since version 3.4 for visitors who have only typed a name.
+const GREENLIGHT_VISITOR: &str = "gl-guest-";
 
 pub(super) async fn join(call: &Call, address: ClientAddress) -> Result<Response, Failure> {
     let (app, Running { meeting, settings, .. }) = (&call.app, Running::find(&call.state, call.meeting()?)?);
@@ -44,10 +47,12 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     let (role, guest, user) = (role(call, settings)?, call.flag("guest")?, call.text("userID"));
     // As in BigBlueButton, an absent `guest` exempts nobody. Canvas's and Greenlight's waiting rooms rely on that.
     let is_exempt = role.can_moderate() || guest == Some(false);
+    let is_doubted = call.integration.key.platform.as_ref().is_some_and(Platform::doubts_user_ids);
+    let is_known = user.is_some_and(|id| !id.starts_with(GREENLIGHT_VISITOR)) && !is_doubted;
     let skips_waiting_room = match settings.guest_policy {
         _ if is_exempt => true,
         // This matters only if the tenant's policy or a host has turned on the waiting room.
-        GuestPolicy::Accept => user.is_some() && guest.is_none(),
+        GuestPolicy::Accept => is_known && guest.is_none(),
         GuestPolicy::Ask => false,
         GuestPolicy::Deny => return Err(Failure::new("guestDeny", "this meeting admits no guests: ask its host")),
     };

@@ -5,7 +5,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use plenary_directory::model::{Meeting, MeetingId, Recording, RecordingAccess, RecordingStatus, Right};
-use plenary_directory::state::{Command, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand};
+use plenary_directory::state::{
+    CallbackKind, Command, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand,
+};
 
 use super::call::Call;
 use super::failure::Failure;
@@ -42,6 +44,17 @@ impl<'s> Listed<'s> {
     fn with_unlisted(&self, call: &'s Call) -> Vec<&'s Recording> {
         let ended = call.state.recordings(self.meeting.id).filter(|one| !one.status.is_running());
         ended.filter(|one| one.id != self.recording.id).chain([self.recording]).collect()
+    }
+
+    /// A platform that changes a recording knows of it. Greenlight resets a recording with each announcement, and fails
+    /// the callback if one of those calls is refused, so another attempt would undo what a teacher has chosen since.
+    async fn stop_announcing(&self, call: &Call) -> Result<(), Failure> {
+        let (meeting, kind) = (self.meeting.id, CallbackKind::RecordingReady);
+        if call.state.callback(meeting, kind).is_some_and(|one| one.due_at.is_some()) {
+            let command = PlatformCommand::RecordCallback { meeting, kind, retry_at: None };
+            call.app.directory().propose(None, Command::Platform(command)).await?;
+        }
+        Ok(())
     }
 
     fn is_selected(&self, call: &Call) -> bool {
@@ -128,6 +141,7 @@ pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {
         for &Recording { meeting, id, .. } in affected {
             call.propose(meeting, Command::Share(ShareCommand::SetAccess { meeting, recording: id, access })).await?;
         }
+        listed.stop_announcing(call).await?;
     }
     Ok(Xml::success().text("published", publishes))
 }
@@ -135,6 +149,9 @@ pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {
 pub(super) async fn update(call: &Call) -> Result<Xml, Failure> {
     let (metadata, is_protected) = (call.metadata()?, call.flag("protect")?);
     let recordings = named(call)?;
+    for listed in &recordings {
+        listed.stop_announcing(call).await?;
+    }
     // Greenlight would go on showing a stored link that expires. It also sends `protect=false` after unpublishing.
     let asks_for_permanent = is_protected == Some(false) && recordings.iter().any(|one| one.state == "published");
     if asks_for_permanent && !allows_permanent_links(call) {

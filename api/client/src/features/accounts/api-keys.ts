@@ -15,6 +15,8 @@ export interface ApiKeyDraft {
   application?: string | undefined;
   /** Makes the key a learning platform's BigBlueButton secret or LTI registration. Needs `application`. */
   platform?: 'bigbluebutton' | 'lti' | undefined;
+  /** For BigBlueButton. If false, only moderators and viewers with `guest=false` skip the waiting room. */
+  trust_user_ids?: boolean | undefined;
   lti?:
     | { issuer: string; client_id: string; deployment_ids: string[]; authorization_url: string; jwks_url: string }
     | undefined;

@@ -15,6 +15,7 @@
   let { platform, onsave, oncancel }: Props = $props();
 
   let application = $state('');
+  let trustsUserIds = $state(true);
   const lti = $state({ issuer: '', client_id: '', deployment_ids: '', authorization_url: '', jwks_url: '' });
 
   /** Pasted values often end in a space, and launches must match them exactly. Browsers trim the fields for URLs. */
@@ -26,7 +27,13 @@
   });
 
   const save = (name: string): Promise<void> =>
-    onsave({ name, application, platform, lti: platform === 'lti' ? registration() : undefined });
+    onsave({
+      name,
+      application,
+      platform,
+      lti: platform === 'lti' ? registration() : undefined,
+      trust_user_ids: trustsUserIds ? undefined : false,
+    });
 </script>
 
 {#snippet field(name: keyof typeof lti, type = 'text')}
@@ -51,6 +58,9 @@
     <div class="form-row">{@render field('client_id')}{@render field('deployment_ids')}</div>
     <div class="form-row">{@render field('authorization_url', 'url')}{@render field('jwks_url', 'url')}</div>
   {:else}
+    <label class="control-label">
+      <input type="checkbox" data-testid="trust-user-ids" bind:checked={trustsUserIds} />{words.bigbluebutton.trust}
+    </label>
     <p>{words.bigbluebutton.switching}</p>
   {/if}
 </KeyForm>

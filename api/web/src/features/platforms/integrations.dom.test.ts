@@ -34,6 +34,14 @@ it('shows a new BigBlueButton secret until it is revoked', async () => {
   await isGone('secret');
 });
 
+it('can send all viewers of a BigBlueButton platform to the waiting room', async () => {
+  await click('add-bigbluebutton');
+  await fill({ 'bigbluebutton-name': 'Rooms', 'bigbluebutton-application': 'rooms' });
+  server.respond('POST /api/keys', { ...KEY, key: 'the secret' });
+  await click('trust-user-ids', 'save-bigbluebutton');
+  expect(await server.received('POST /api/keys')).toMatchObject({ trust_user_ids: false });
+});
+
 it('registers an LTI platform from pasted values, and shows no secret', async () => {
   const issuer = 'https://lms.example';
   const lti = {

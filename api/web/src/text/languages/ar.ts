@@ -1818,6 +1818,7 @@ export const portal: PortalTexts = {
       create: 'إنشاء مفتاح سري',
       secret: (name) => `المفتاح السري المشترك لمنصة ${isolate(name)}`,
       secretHint: 'انسخ هذا المفتاح السري الآن، فلن يُعرض مجددًا.',
+      trust: 'يتخطى المشاهدون الذين لديهم معرّف مستخدم غرفة الانتظار',
       switching: 'بعد التبديل، لن تعرض المنصة تسجيلات خادم BigBlueButton السابق.',
     },
     lti: {

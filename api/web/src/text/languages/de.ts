@@ -1888,6 +1888,7 @@ export const portal: PortalTexts = {
       create: 'Secret erstellen',
       secret: (name) => `Shared Secret für ${name}`,
       secretHint: 'Kopieren Sie dieses Secret jetzt. Es wird nicht noch einmal angezeigt.',
+      trust: 'Teilnehmende mit Benutzer-ID überspringen den Warteraum',
       switching:
         'Nach dem Wechsel zeigt die Plattform die Aufzeichnungen ihres bisherigen BigBlueButton-Servers nicht mehr an.',
     },

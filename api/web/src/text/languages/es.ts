@@ -1889,6 +1889,7 @@ export const portal: PortalTexts = {
       create: 'Crear secreto',
       secret: (name) => `Secreto compartido para ${name}`,
       secretHint: 'Copie este secreto ahora. No se volverá a mostrar.',
+      trust: 'Los asistentes con ID de usuario omiten la sala de espera',
       switching:
         'Tras el cambio, la plataforma ya no mostrará las grabaciones de su servidor de BigBlueButton anterior.',
     },

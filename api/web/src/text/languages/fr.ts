@@ -1912,6 +1912,7 @@ export const portal: PortalTexts = {
       create: 'Créer le secret',
       secret: (name) => `Secret partagé pour ${name}`,
       secretHint: 'Copiez ce secret maintenant. Il ne sera plus affiché.',
+      trust: 'Les participants ayant un identifiant ne passent pas par la salle d’attente',
       switching:
         'Après le changement, la plateforme n’affiche plus les enregistrements de son ancien serveur BigBlueButton.',
     },

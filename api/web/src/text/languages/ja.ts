@@ -1780,6 +1780,7 @@ export const portal: PortalTexts = {
       create: 'シークレットを作成',
       secret: (name) => `${name}の共有シークレット`,
       secretHint: 'このシークレットを今すぐコピーしてください。再表示はできません。',
+      trust: 'ユーザーIDのある参加者は待機室をスキップする',
       switching: '切り替え後は、以前のBigBlueButtonサーバーの録画がプラットフォームに表示されなくなります。',
     },
     lti: {

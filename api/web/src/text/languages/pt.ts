@@ -1877,6 +1877,7 @@ export const portal: PortalTexts = {
       create: 'Criar segredo',
       secret: (name) => `Segredo compartilhado para ${name}`,
       secretHint: 'Copie este segredo agora. Ele não será mostrado de novo.',
+      trust: 'Participantes com ID de usuário não passam pela sala de espera',
       switching: 'Após a troca, a plataforma deixa de listar as gravações do servidor BigBlueButton anterior.',
     },
     lti: {

@@ -1713,6 +1713,7 @@ export const portal: PortalTexts = {
       create: '创建密钥',
       secret: (name) => `“${name}”的共享密钥`,
       secretHint: '请立即复制此密钥，之后不会再显示。',
+      trust: '有用户 ID 的参会者跳过等候室',
       switching: '切换后，平台将不再列出原 BigBlueButton 服务器上的录制内容。',
     },
     lti: {

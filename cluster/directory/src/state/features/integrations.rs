@@ -9,6 +9,12 @@ use crate::model::{
 use crate::state::index::lookup::Term;
 use crate::state::{Applied, FeatureCommand, Place, Properties, Rejection, State};
 
+/// The first cluster version in which join links count against the quotas.
+const LINK_QUOTA_SINCE: u8 = 6;
+
+/// A meeting can have this many unused links whatever the quotas say, so that people can still join it.
+const UNUSED_LINKS_FREE: usize = 100;
+
 /// A command of an application that lets its own users in, or about such applications.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum IntegrationCommand {
@@ -30,7 +36,7 @@ enum_layout!(IntegrationCommand {
     0 since 5: Link { meeting, participant, user, name, grant },
     1 since 5: SetOrigins { tenant, origins },
 });
-enum_layout!(Platform { 0 since 5: BigBlueButton { sealed_secret }, 1 since 5: Lti(registration) });
+enum_layout!(Platform { 0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids }, 1 since 5: Lti(registration) });
 struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url });
 struct_layout!(LinkGrant { role, is_guest, skips_waiting_room });
 
@@ -85,6 +91,14 @@ impl State {
         keys.filter(|key| key.platform.is_some())
     }
 
+    fn check_new_link(&self, meeting: MeetingId) -> Result<(), Rejection> {
+        self.check_new_content(meeting).or_else(|rejection| {
+            let mut unused = self.participants(meeting).filter(|one| one.link.is_some() && one.joined_at.is_none());
+            let is_refused = self.cluster_version() >= LINK_QUOTA_SINCE && unused.nth(UNUSED_LINKS_FREE - 1).is_some();
+            if is_refused { Err(rejection) } else { Ok(()) }
+        })
+    }
+
     fn link(
         &mut self,
         meeting: MeetingId,
@@ -105,6 +119,7 @@ impl State {
             if self.participant(meeting, new_id).is_some() {
                 return Err(Rejection::AlreadyExists);
             }
+            self.check_new_link(meeting)?;
             let new = new_participant(meeting, new_id, Some(user), grant.role, self.now);
             self.put_participant(Participant { name, link, ..new });
             return Ok(new_id);
