@@ -38,14 +38,26 @@ pub(crate) struct Pruned {
     pub(crate) freed: Amount,
 }
 
+struct Plan {
+    pruned: Pruned,
+    /// The unused objects with their sizes.
+    unused: BTreeMap<ObjectId, u64>,
+    /// A pause between backups that is longer than the recorded one, in milliseconds.
+    longer_pause: Option<i64>,
+}
+
 /// What [`prune`] would delete.
 pub(crate) async fn dry_run(repository: &Repository, keep: Keep) -> anyhow::Result<Pruned> {
-    Ok(plan(repository, keep).await?.0)
+    Ok(plan(repository, keep).await?.pruned)
 }
 
 pub(crate) async fn prune(repository: &Repository, keep: Keep, progress: &Progress) -> anyhow::Result<Pruned> {
     let work = async {
-        let (pruned, unused) = plan(repository, keep).await?;
+        let Plan { pruned, unused, longer_pause } = plan(repository, keep).await?;
+        // The backups that show this pause may be deleted now.
+        if let Some(pause) = longer_pause {
+            repository.record_longest_pause(pause).await?;
+        }
         // Delete the backups first, so that an interruption leaves no backup without its objects.
         for name in &pruned.deleted {
             repository.delete_backup(*name).await?;
@@ -63,14 +75,16 @@ pub(crate) async fn prune(repository: &Repository, keep: Keep, progress: &Progre
     lock::hold(&repository.place, Mode::Exclusive, work).await
 }
 
-/// Also returns the unused objects with their sizes.
-async fn plan(repository: &Repository, keep: Keep) -> anyhow::Result<(Pruned, BTreeMap<ObjectId, u64>)> {
+async fn plan(repository: &Repository, keep: Keep) -> anyhow::Result<Plan> {
     let mut deleted = repository.names().await?;
     let recent = keep.since.map_or(0, |since| deleted.iter().filter(|name| name.0 >= since).count());
     let count = deleted.len().saturating_sub(keep.last.max(recent).max(1));
+    let recorded = repository.longest_pause().await?;
     if let Some(now) = keep.now.filter(|_| count > 0) {
-        check_clock(&deleted, keep, now)?;
+        check_clock(&deleted, recorded, keep, now)?;
     }
+    let pause = longest_pause(keep.now.map_or(&deleted[..], |now| confirmed(&deleted, now)));
+    let longer_pause = (count > 0 && pause > recorded.max(DAY_MS)).then_some(pause);
     let kept = deleted.split_off(count);
     let mut unused = repository.objects().await?;
     for name in &kept {
@@ -81,24 +95,31 @@ async fn plan(repository: &Repository, keep: Keep) -> anyhow::Result<(Pruned, BT
             unused.remove(&entry.object.id);
         }
     }
-    Ok((Pruned { kept, deleted, freed: Amount::of(unused.values().copied()) }, unused))
+    Ok(Plan { pruned: Pruned { kept, deleted, freed: Amount::of(unused.values().copied()) }, unused, longer_pause })
+}
+
+/// The backups whose time counts as right. The one just before a prune has the same wrong time, so that takes a day.
+fn confirmed(names: &[Name], now: Timestamp) -> &[Name] {
+    &names[..names.partition_point(|name| name.0.millis() <= now.millis() - DAY_MS)]
+}
+
+fn longest_pause(names: &[Name]) -> i64 {
+    names.windows(2).map(|pair| pair[1].0.millis() - pair[0].0.millis()).max().unwrap_or(0)
 }
 
 /// Fails if a wrong clock may make recent backups look old. `names` begins with the oldest.
-fn check_clock(names: &[Name], keep: Keep, now: Timestamp) -> anyhow::Result<()> {
+fn check_clock(names: &[Name], recorded_pause: i64, keep: Keep, now: Timestamp) -> anyhow::Result<()> {
     if let Some(newest) = names.last() {
         ensure!(
             newest.0.millis() <= now.millis() + DAY_MS,
             "nothing was deleted, because backup {newest} is from the future: correct the clock, or delete its file"
         );
     }
-    // The backup just before a prune has the same wrong time, so a backup confirms the time only after a day.
-    let yesterday = now.millis() - DAY_MS;
-    let earlier = &names[..names.partition_point(|name| name.0.millis() <= yesterday)];
-    let usual = earlier.windows(2).map(|pair| pair[1].0.millis() - pair[0].0.millis()).max().unwrap_or(0);
+    let earlier = confirmed(names, now);
+    let usual = longest_pause(earlier).max(recorded_pause);
     if let Some(latest) = earlier.last().filter(|_| keep.since.is_some()) {
         ensure!(
-            yesterday - latest.0.millis() <= usual + JUMP_MS,
+            now.millis() - DAY_MS - latest.0.millis() - JUMP_MS <= usual,
             "nothing was deleted, because the time has jumped since backup {latest}: correct the clock, or add \
              --confirm-time if it is right"
         );
@@ -124,7 +145,7 @@ mod tests {
         ] {
             let names: Vec<Name> = days.iter().map(|number| Name(day(*number))).collect();
             let keep = Keep { last: 1, since: Some(day(today - 1)), now: None };
-            assert_eq!(check_clock(&names, keep, day(today)).is_ok(), is_plausible, "{days:?} on day {today}");
+            assert_eq!(check_clock(&names, 0, keep, day(today)).is_ok(), is_plausible, "{days:?} on day {today}");
         }
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! repository.json        the format, the cluster's id, and the parameters of the encryption; never encrypted
+//! longest-pause          milliseconds between two backups that a prune has seen; optional, never encrypted
 //! backups/<name>         | length: u64 LE | record: manifest | the state, as a snapshot |
 //! objects/<xx>/<id>      the content of an object; all backups share these files
 //! locks/                 see `lock`
@@ -34,6 +35,7 @@ use super::place::{Place, WriteError, content_of, read_all};
 const LAYOUT: u32 = 1;
 
 const DESCRIPTION: &str = "repository.json";
+const LONGEST_PAUSE: &str = "longest-pause";
 const BACKUPS: &str = "backups";
 const OBJECTS: &str = "objects";
 
@@ -145,6 +147,20 @@ impl Repository {
 
     pub(super) async fn delete_backup(&self, name: Name) -> anyhow::Result<()> {
         self.place.delete(&backup_file(name)).await
+    }
+
+    /// The longest pause between backups that a prune has recorded, in milliseconds. A damaged record counts as none,
+    /// which only makes the next prune more careful.
+    pub(super) async fn longest_pause(&self) -> anyhow::Result<i64> {
+        let text = match async { read_all(self.place.read(LONGEST_PAUSE).await?).await }.await {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(0),
+            read => read.with_context(|| format!("{}/{LONGEST_PAUSE} can't be read", self.place))?,
+        };
+        Ok(serde_json::from_slice(&text).unwrap_or(0))
+    }
+
+    pub(super) async fn record_longest_pause(&self, millis: i64) -> anyhow::Result<()> {
+        Ok(self.place.write(LONGEST_PAUSE, content_of(format!("{millis}\n").into_bytes()), 0).await?)
     }
 
     /// All objects, each with the size of its file.

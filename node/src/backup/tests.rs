@@ -216,6 +216,22 @@ async fn every_damaged_or_truncated_file_is_named() {
 }
 
 #[tokio::test]
+async fn a_prune_remembers_the_pause_between_the_backups_that_it_deletes() {
+    let day = |number: i64| Timestamp::from_millis((20_000 + number) * DAY_MS);
+    for is_confirmed in [true, false] {
+        let setup = Setup::new();
+        for today in [0, 31, 59, 90, 120, 151, 500] {
+            setup.script.lock().manifest.time = day(today);
+            setup.back_up(&[&[1]]).await.unwrap();
+            let now = Some(day(today)).filter(|_| today != 31 || !is_confirmed);
+            let pruned = setup.prune(Keep { last: 1, since: Some(day(today - 30)), now }).await;
+            // The first long pause can't be told from a jump.
+            assert_eq!(pruned.is_err(), today == 500 || today == 31 && !is_confirmed, "day {today}: {pruned:?}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn a_prune_deletes_what_only_old_backups_need() {
     let setup = Setup::new();
     let mut names = Vec::new();
