@@ -6,6 +6,7 @@ use plenary_directory::model::{Role, Timestamp};
 use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
+use crate::support::campus::as_admin;
 use crate::support::lesson::Lesson;
 
 /// A daily series whose first occurrence is planned this many minutes from now.
@@ -114,4 +115,78 @@ async fn a_join_without_a_connection_keeps_no_admission_alive() {
     lesson.wait(5).await;
     lesson.wait(60).await;
     assert_eq!(lesson.join("eve").await["status"], "waiting");
+}
+
+#[tokio::test]
+async fn the_time_counts_from_the_planned_start_unless_people_have_met_long_before() {
+    let single = |start: i64| json!({"meeting_start_time": daily(start, None)["meeting_start_time"]});
+    for (plan, is_tried_out, stops_after) in [
+        (single(20), false, 35),
+        (single(3_000), false, 3_015),
+        (daily(120, Some(45)), false, 135),
+        (single(20), true, 35),
+        (single(120), true, 15),
+    ] {
+        let mut lesson = Lesson::new(plan.clone()).await;
+        lesson.host("POST", "/recordings/start", json!({})).await;
+        if is_tried_out {
+            lesson.enter("host").await;
+            lesson.leave("host").await;
+        }
+        for (minutes, records) in [(stops_after - 1, true), (1, false)] {
+            lesson.wait(minutes).await;
+            assert_eq!(running(&lesson)[0], records, "{plan}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_first_arrival_restarts_only_a_recording_that_waited_for_them() {
+    for case in ["late", "a day late", "stopped by the host", "replaced", "after a visit", "forbidden"] {
+        let mut lesson = Lesson::new(json!({})).await;
+        let record = async |lesson: &Lesson, stops: bool| {
+            lesson.host("POST", "/recordings/start", json!({})).await;
+            if stops {
+                lesson.host("POST", "/recordings/stop", json!({})).await;
+            }
+        };
+        record(&lesson, case == "stopped by the host").await;
+        if case == "after a visit" {
+            lesson.enter("host").await;
+            lesson.leave("host").await;
+        }
+        lesson.wait(15).await;
+        assert!(!running(&lesson)[0]);
+        match case {
+            "a day late" => lesson.wait(24 * 60).await,
+            "replaced" => record(&lesson, true).await,
+            "forbidden" => {
+                drop(as_admin(&lesson.server.world, "PUT", "policy", json!({"other_roles": ["host"]})).await)
+            }
+            _ => {}
+        }
+        lesson.enter("sam").await;
+        assert_eq!(running(&lesson)[0], case == "late", "{case}");
+    }
+}
+
+#[tokio::test]
+async fn a_stream_waits_half_a_day_for_the_first_arrival() {
+    let mut lesson = Lesson::new(json!({})).await;
+    lesson.host("POST", "/stream/start", json!({})).await;
+    for (minutes, streams) in [(12 * 60 + 14, true), (1, false)] {
+        lesson.wait(minutes).await;
+        assert_eq!(running(&lesson)[1], streams);
+    }
+}
+
+#[tokio::test]
+async fn an_extra_occurrence_waits_for_its_people_until_the_next_planned_one() {
+    for (plan, ends_after) in [(daily(-120, Some(45)), 12 * 60 + 15), (daily(-720, Some(45)), 11 * 60)] {
+        let mut lesson = Lesson::new(plan).await;
+        for (minutes, goes_on) in [(15, true), (ends_after - 16, true), (1, false)] {
+            lesson.wait(minutes).await;
+            assert_eq!(is_live(&lesson).await, goes_on, "{ends_after}");
+        }
+    }
 }

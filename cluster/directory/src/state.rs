@@ -103,6 +103,7 @@ pub use features::meetings::deserted::DesertedMeetings;
 pub use features::meetings::invitations::Invitee;
 pub use features::meetings::schedule::ScheduleCommand;
 pub use features::meetings::settings::{MeetingPatch, NewMeeting, OptionalField};
+pub use features::meetings::vacancies::{DESERTED_MS, EXPECTED_MS};
 pub use features::moderation::LISTED_PARTICIPANTS_MAX;
 pub use features::moderation::spotlight::SPOTLIGHTS_MAX;
 pub use features::moderation::waiting_room::WaitingRoomMessage;

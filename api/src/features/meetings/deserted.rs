@@ -4,9 +4,11 @@ use std::collections::{BTreeSet, HashMap};
 
 use plenary_calendar::occurrences::{next_start, times};
 use plenary_directory::model::{Meeting, MeetingId, Timestamp};
-use plenary_directory::state::{Command, MeetingCursor, ScheduleCommand, State, VacancyCursor};
+use plenary_directory::state::{
+    Command, DESERTED_MS, EXPECTED_MS, MeetingCursor, ScheduleCommand, State, VacancyCursor,
+};
 
-/// Without a planned end, an occurrence gives way this many milliseconds before the next one, whose host may come early.
+/// Hosts come up to this many milliseconds early. An occurrence without a planned end gives way to the next one then.
 const CHANGEOVER_MS: i64 = 3_600_000;
 
 /// The leader's deadlines of empty meetings. A deadline is computed again only when its meeting changes.
@@ -14,9 +16,27 @@ const CHANGEOVER_MS: i64 = 3_600_000;
 pub struct Desertions {
     meetings: MeetingCursor,
     vacancies: VacancyCursor,
-    /// When each meeting is due, and when its occurrence ends.
-    known: HashMap<MeetingId, (Timestamp, Option<Timestamp>)>,
+    known: HashMap<MeetingId, Deadline>,
     deadlines: BTreeSet<(Timestamp, MeetingId)>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Deadline {
+    at: Timestamp,
+    /// When the occurrence ends.
+    end: Option<Timestamp>,
+    /// Until when its people are expected, if nobody has come yet.
+    expected_until: Option<Timestamp>,
+}
+
+/// The times of a live meeting by its plan, in milliseconds.
+#[derive(Debug, Clone, Copy, Default)]
+struct Plan {
+    start: Option<i64>,
+    /// Only the occurrences of a series end.
+    end: Option<i64>,
+    /// For an occurrence outside the plan, when it gives way to the next planned one.
+    extra_until: Option<i64>,
 }
 
 impl Desertions {
@@ -28,42 +48,67 @@ impl Desertions {
             self.schedule(state, id);
         }
         let clear = |&(_, meeting): &(Timestamp, MeetingId)| {
-            let ends = self.known[&meeting].1.is_some_and(|end| end <= now);
-            Command::Schedule(ScheduleCommand::ClearDeserted { meeting, ends })
+            let Deadline { end, expected_until, .. } = self.known[&meeting];
+            let ends = end.is_some_and(|end| end <= now);
+            let waits = !ends && expected_until.is_some_and(|until| now < until) && would_lose_setup(state, meeting);
+            (!waits).then_some(Command::Schedule(ScheduleCommand::ClearDeserted { meeting, ends }))
         };
-        self.deadlines.iter().take_while(|(at, _)| *at <= now).map(clear).collect()
+        self.deadlines.iter().take_while(|(at, _)| *at <= now).filter_map(clear).collect()
     }
 
     fn schedule(&mut self, state: &State, id: MeetingId) {
-        if let Some((at, _)) = self.known.remove(&id) {
-            self.deadlines.remove(&(at, id));
+        if let Some(old) = self.known.remove(&id) {
+            self.deadlines.remove(&(old.at, id));
         }
-        let Some((deserted_at, is_cleared)) = state.deserted_at(id) else { return };
-        let end = state.meeting(id).and_then(planned_end);
-        let deadline = if is_cleared { end } else { Some(deserted_at) };
-        if let Some(at) = deadline {
-            self.known.insert(id, (at, end));
-            self.deadlines.insert((at, id));
+        if let Some(new) = deadline(state, id) {
+            self.known.insert(id, new);
+            self.deadlines.insert((new.at, id));
         }
     }
 }
 
-/// When the live occurrence of a series is over by its plan. Hosts start early and late, so it counts as the planned
-/// occurrence that is nearest to its start.
-fn planned_end(meeting: &Meeting) -> Option<Timestamp> {
+fn deadline(state: &State, id: MeetingId) -> Option<Deadline> {
+    let (deserted_at, is_cleared) = state.deserted_at(id)?;
+    let (plan, is_unused, deserted_at) = (plan(state.meeting(id)?), !state.was_entered(id), deserted_at.millis());
+    // People who have met long before the planned start are not waiting for it.
+    let start = plan.start.filter(|start| is_unused || *start <= deserted_at - DESERTED_MS + CHANGEOVER_MS);
+    let clears_at = start.map_or(deserted_at, |start| deserted_at.max(start + DESERTED_MS));
+    let expected_until = is_unused.then_some(clears_at + EXPECTED_MS);
+    let end = plan.extra_until.zip(expected_until).map(|(next, expected)| next.min(expected)).or(plan.end);
+    let at = Timestamp::from_millis(if is_cleared { end? } else { clears_at });
+    Some(Deadline {
+        at,
+        end: end.map(Timestamp::from_millis),
+        expected_until: expected_until.map(Timestamp::from_millis),
+    })
+}
+
+/// Whether something runs that the first arrival could not restart, as it does a recording.
+fn would_lose_setup(state: &State, meeting: MeetingId) -> bool {
+    state.stream(meeting).is_some()
+        || state.live_captions(meeting).is_some()
+        || state.breakouts(meeting).is_some_and(|rooms| rooms.are_open())
+}
+
+/// Hosts start early and late, so the live occurrence of a series counts as the planned one that is nearest to its start.
+fn plan(meeting: &Meeting) -> Plan {
     let at = Timestamp::from_millis;
-    let started = meeting.started_at.filter(|_| meeting.recurrence.is_some())?.millis();
+    let Some(started) = meeting.started_at.filter(|_| meeting.recurrence.is_some()).map(Timestamp::millis) else {
+        return Plan { start: meeting.start_time.map(Timestamp::millis), ..Plan::default() };
+    };
     let length = meeting.end_time.zip(meeting.start_time).map(|(end, start)| end.millis() - start.millis());
     let earliest = started - length.unwrap_or(0);
+    let extra = |until: i64| Plan { start: None, end: Some(started), extra_until: Some(until) };
     let Some(next) = next_start(meeting, at(earliest)).map(Timestamp::millis) else {
-        return length.map(|_| at(started));
+        return length.map_or_else(Plan::default, |_| extra(i64::MAX));
     };
     let is_late = next > started && !times(meeting, at(earliest - (next - started)), Some(at(earliest)), 1).is_empty();
-    let changeover = |own: i64, following: i64| at((following - CHANGEOVER_MS).max(own.midpoint(following)));
-    Some(match (length, is_late) {
-        (Some(_), true) => at(started),
-        (Some(length), false) => at(next + length),
-        (None, true) => changeover(started, next),
-        (None, false) => changeover(next, next_start(meeting, at(next + 1_000))?.millis()),
-    })
+    let changeover = |own: i64, following: i64| (following - CHANGEOVER_MS).max(own.midpoint(following));
+    let planned = |end: Option<i64>| Plan { start: Some(next), end, extra_until: None };
+    match (length, is_late) {
+        (Some(_), true) => extra(changeover(started, next)),
+        (Some(length), false) => planned(Some(next + length)),
+        (None, true) => Plan { end: Some(changeover(started, next)), ..Plan::default() },
+        (None, false) => planned(next_start(meeting, at(next + 1_000)).map(|then| changeover(next, then.millis()))),
+    }
 }

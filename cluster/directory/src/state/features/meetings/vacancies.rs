@@ -6,13 +6,23 @@
 use std::collections::BTreeSet;
 
 use crate::format::struct_layout;
-use crate::model::{Features, Meeting, MeetingId, Participant, ParticipantStatus, Permission, Timestamp};
+use crate::model::{
+    Features, Meeting, MeetingId, Participant, ParticipantStatus, Permission, RecordingId, RecordingStatus, Right,
+    Timestamp,
+};
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, Rejection, State};
+use crate::state::{Applied, Command, FeatureCommand, RecordingCommand, Rejection, State};
 
 /// A meeting is deserted when it has been empty for this many milliseconds. This outlasts the break in a lecture.
-const DESERTED_MS: i64 = 15 * 60_000;
+pub const DESERTED_MS: i64 = 15 * 60_000;
+
+/// For this many milliseconds longer, a meeting that nobody has entered still expects its people. Later, they would not
+/// expect a recording that was started for them.
+pub const EXPECTED_MS: i64 = 12 * 3_600_000;
+
+/// From this cluster version, the first arrival restarts a recording that has stopped before anybody came.
+const RESTARTS_SINCE: u8 = 6;
 
 /// What a live meeting lacks. Most have no such row.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -25,9 +35,11 @@ pub(crate) struct Vacancy {
     pub(crate) needs_host: bool,
     /// The regular hosts' features and denied permissions, once an acting host has changed them.
     pub(crate) host_settings: Option<(Features, BTreeSet<Permission>)>,
+    /// The recording that was stopped before anybody had come.
+    unused_recording: Option<RecordingId>,
 }
 
-struct_layout!(Vacancy { empty_since, is_cleared, needs_host, host_settings });
+struct_layout!(Vacancy { empty_since, is_cleared, needs_host, host_settings } since 6 { unused_recording });
 
 impl State {
     /// When an empty meeting counts as deserted, and whether it has been cleared.
@@ -35,6 +47,12 @@ impl State {
     pub fn deserted_at(&self, meeting: MeetingId) -> Option<(Timestamp, bool)> {
         let vacancy = self.vacancies.get(&meeting)?;
         Some((Timestamp::from_millis(vacancy.empty_since?.millis().saturating_add(DESERTED_MS)), vacancy.is_cleared))
+    }
+
+    /// Whether anybody has entered the live occurrence of a meeting.
+    #[must_use]
+    pub fn was_entered(&self, meeting: MeetingId) -> bool {
+        self.participants(meeting).any(|one| self.attended_latest(one))
     }
 
     pub(crate) fn empty_since(&self, meeting: MeetingId) -> Option<Timestamp> {
@@ -79,12 +97,40 @@ impl State {
         if self.vacancies.is_empty() {
             return false;
         }
-        let Some(&Vacancy { is_cleared, needs_host, .. }) = self.vacancies.get(&meeting) else { return false };
-        self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (None, false));
+        let Some(&Vacancy { is_cleared, needs_host, unused_recording, .. }) = self.vacancies.get(&meeting) else {
+            return false;
+        };
+        self.change_vacancy(meeting, |one| {
+            (one.empty_since, one.is_cleared, one.unused_recording) = (None, false, None)
+        });
+        if let Some(recording) = unused_recording {
+            self.restart_recording(meeting, recording);
+        }
         if is_cleared || self.is_unused_room(meeting) {
             self.start_automatic_recording(meeting);
         }
         needs_host
+    }
+
+    /// Starts a recording in the name of whoever started the `stopped` one, unless a later one has replaced that.
+    fn restart_recording(&mut self, meeting: MeetingId, stopped: RecordingId) {
+        let Some((old, record)) = self.recording(meeting, stopped).zip(self.meeting(meeting)) else { return };
+        let is_expected =
+            old.ended_at.is_some_and(|end| self.now <= Timestamp::from_millis(end.millis() + EXPECTED_MS))
+                && self.recordings(meeting).all(|one| one.started_at <= old.started_at || one.room.is_some());
+        let starter = old.started_by.and_then(|by| self.participant(meeting, by));
+        let is_allowed = match starter {
+            Some(starter) => self.has_right(&record.tenant, starter.user.as_ref(), Right::Record),
+            None => self.creator_has_right(&record.tenant, &record.creator, Right::Record),
+        };
+        if is_expected && is_allowed {
+            let recording = RecordingId::from_uuid(self.derived_id(meeting.uuid().as_bytes()));
+            let start =
+                RecordingCommand::Start { meeting, recording, room: None, participant: starter.map(|one| one.id) };
+            if start.execute(self, None).is_ok() {
+                self.audit_automatic(&Command::Recording(start));
+            }
+        }
     }
 
     /// Ends a deserted occurrence, or else stops what runs in it and lets its admissions and consents lapse.
@@ -96,6 +142,13 @@ impl State {
         // A platform would not find a second recording of the same meeting.
         if ends || self.platform_recording(meeting).is_some() {
             return self.end_meeting(meeting);
+        }
+        let active =
+            self.running_recordings_of(meeting).find(|one| one.room.is_none() && one.status == RecordingStatus::Active);
+        if let Some(unused) =
+            active.map(|one| one.id).filter(|_| self.cluster_version() >= RESTARTS_SINCE && !self.was_entered(meeting))
+        {
+            self.change_vacancy(meeting, |one| one.unused_recording = Some(unused));
         }
         self.stop_recordings(meeting, |_| true);
         self.end_live_captions(meeting);
