@@ -74,8 +74,8 @@ pub use participants::{
 };
 pub use permissions::AttendeePermissions;
 pub use policies::{
-    APPLICATION_ROLE, GUEST_ROLE, LockableSetting, MeetingDefaults, OwnPolicy, Policy, Preset, RetentionDays, Right,
-    RoleRights,
+    APPLICATION_ROLE, DeniedRights, GUEST_ROLE, LockableSetting, MeetingDefaults, OwnPolicy, Policy, Preset,
+    RetentionDays, Right, RoleRights,
 };
 pub use polls::{Poll, PollContent, PollKind, PollOption, PollStatus, ResultsFor, Tally};
 pub use privacy::Pseudonym;

@@ -64,7 +64,21 @@ impl Right {
         Self::RenameSelf,
     ];
 
-    /// The rights that everyone has, unless the policy [lists them](Policy::lists_account_rights).
+    /// The rights that a role has only if it is given them. No right may be added here: a program that doesn't know a
+    /// right must not take it away by leaving it out, so every other right is denied by name.
+    pub const OPT_IN: [Self; 9] = [
+        Self::Host,
+        Self::CreateMeetings,
+        Self::PersonalRoom,
+        Self::InviteOutsiders,
+        Self::AdmitGuests,
+        Self::Record,
+        Self::SharePublicly,
+        Self::Encrypt,
+        Self::Stream,
+    ];
+
+    /// The rights that a policy can also deny by [leaving them out](Policy::lists_account_rights).
     pub const OF_ACCOUNTS: [Self; 3] = [Self::SearchUsers, Self::EraseSelf, Self::RenameSelf];
 
     /// The name in the API.
@@ -93,6 +107,16 @@ pub struct RoleRights {
     /// A user type, in lower case.
     pub role: String,
     pub rights: BTreeSet<Right>,
+    /// The rights that the role lacks, of those that everyone has by default.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub denied_rights: BTreeSet<Right>,
+}
+
+/// The rights that are denied to those without a listed role, of those that everyone has by default.
+#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, JsonSchema)]
+pub struct DeniedRights {
+    pub other_roles: BTreeSet<Right>,
+    pub guests: BTreeSet<Right>,
 }
 
 /// How many days a tenant keeps its data. `null` leaves it to the operator's settings.
@@ -125,10 +149,12 @@ pub struct Policy {
     pub engagement_scores: bool,
     /// The time without activity after which a sign-in expires.
     pub idle_minutes: Option<u32>,
-    /// Whether the lists of rights decide about `search_users`, `erase_self` and `rename_self`. Otherwise, everyone has
-    /// all three.
+    /// Whether a list of rights denies `search_users`, `erase_self` and `rename_self` by leaving them out. Beside
+    /// `denied_rights`, only a list that has one of them does.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub lists_account_rights: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub denied_rights: Option<DeniedRights>,
 }
 
 /// What a policy means for one person.
@@ -149,16 +175,36 @@ impl Policy {
     /// Whether a role has a right. Only the exact user type `admin` is an administrator, as everywhere else.
     #[must_use]
     pub fn allows(&self, role: Option<&str>, right: Right) -> bool {
-        let rights = match role.map(str::trim) {
-            _ if role == Some(ADMIN) => return true,
-            Some(role) if is_same_role(role, GUEST_ROLE) => &self.guests,
-            Some(role) => {
-                let listed = self.roles.iter().find(|one| is_same_role(role, &one.role));
-                listed.map_or(&self.other_roles, |one| &one.rights)
-            }
-            None => &self.other_roles,
+        match role.map(str::trim) {
+            _ if role == Some(ADMIN) => true,
+            Some(role) if is_same_role(role, GUEST_ROLE) => self.allows_guests(right),
+            role => match role.and_then(|role| self.roles.iter().find(|one| is_same_role(role, &one.role))) {
+                Some(listed) => self.grants(&listed.rights, Some(&listed.denied_rights), right),
+                None => self.allows_others(right),
+            },
+        }
+    }
+
+    fn allows_guests(&self, right: Right) -> bool {
+        self.grants(&self.guests, self.denied_rights.as_ref().map(|denied| &denied.guests), right)
+    }
+
+    fn allows_others(&self, right: Right) -> bool {
+        self.grants(&self.other_roles, self.denied_rights.as_ref().map(|denied| &denied.other_roles), right)
+    }
+
+    fn grants(&self, listed: &BTreeSet<Right>, denied: Option<&BTreeSet<Right>>, right: Right) -> bool {
+        // A program that sends back `denied_rights` has got the flag from the server, and may not know these rights.
+        let is_complete = || {
+            self.lists_account_rights
+                && (self.denied_rights.is_none() || Right::OF_ACCOUNTS.iter().any(|one| listed.contains(one)))
         };
-        rights.contains(&right) || !self.lists_account_rights && Right::OF_ACCOUNTS.contains(&right)
+        let is_denied = || {
+            Right::OPT_IN.contains(&right)
+                || denied.is_some_and(|denied| denied.contains(&right))
+                || Right::OF_ACCOUNTS.contains(&right) && is_complete()
+        };
+        listed.contains(&right) || !is_denied()
     }
 
     /// How many rights a role has, if the policy lists it.
@@ -168,18 +214,41 @@ impl Policy {
         is_listed.then(|| Right::ALL.into_iter().filter(|right| self.allows(Some(role), *right)).count())
     }
 
-    /// The same rules, with all rights in the lists.
+    /// The same rules, with all rights in the lists and no denials.
     #[must_use]
-    pub fn explicit(mut self) -> Self {
-        if !self.lists_account_rights {
-            self.lists().for_each(|rights| rights.extend(Right::OF_ACCOUNTS));
+    pub fn explicit(&self) -> Self {
+        let select =
+            |is_granted: &dyn Fn(Right) -> bool| Right::ALL.into_iter().filter(|one| is_granted(*one)).collect();
+        let role = |one: &RoleRights| RoleRights {
+            role: one.role.clone(),
+            rights: select(&|right| self.grants(&one.rights, Some(&one.denied_rights), right)),
+            denied_rights: BTreeSet::new(),
+        };
+        Self {
+            roles: self.roles.iter().map(role).collect(),
+            other_roles: select(&|right| self.allows_others(right)),
+            guests: select(&|right| self.allows_guests(right)),
+            lists_account_rights: true,
+            denied_rights: None,
+            ..self.clone()
         }
-        Self { lists_account_rights: true, ..self }
     }
 
-    /// The same rules, in the format of cluster version 4 if that can express them.
+    /// The same rules, with all rights in the lists and each denial by name. Programs of every release can edit this.
     #[must_use]
-    pub fn compact(self) -> Self {
+    pub fn with_denials(&self) -> Self {
+        let missing = |listed: &BTreeSet<Right>| {
+            Right::ALL.into_iter().filter(|right| !Right::OPT_IN.contains(right) && !listed.contains(right)).collect()
+        };
+        let mut policy = self.explicit();
+        policy.roles.iter_mut().for_each(|role| role.denied_rights = missing(&role.rights));
+        let denied = DeniedRights { other_roles: missing(&policy.other_roles), guests: missing(&policy.guests) };
+        Self { denied_rights: Some(denied), ..policy }
+    }
+
+    /// The same rules, in the format of cluster version 4 if that can express them, and else in that of version 5.
+    #[must_use]
+    pub fn compact(&self) -> Self {
         let mut policy = self.explicit();
         if policy.lists().all(|rights| Right::OF_ACCOUNTS.iter().all(|right| rights.contains(right))) {
             policy.lists().for_each(|rights| rights.retain(|right| !Right::OF_ACCOUNTS.contains(right)));
@@ -252,6 +321,17 @@ mod tests {
         assert_eq!([&stored, &Preset::School.policy()].map(Preset::of), [Some(Preset::School); 2]);
         assert!(stored.allows(Some("student"), Right::RenameSelf));
         assert!(!Preset::School.policy().allows(Some("student"), Right::RenameSelf));
+    }
+
+    #[test]
+    fn every_form_of_a_policy_has_the_same_rules() {
+        for policy in [Preset::Open, Preset::School, Preset::Confidential].map(Preset::policy) {
+            for form in [policy.explicit(), policy.with_denials(), policy.compact()] {
+                for role in [None, Some("student"), Some("teacher"), Some("janitor"), Some(GUEST_ROLE)] {
+                    assert_eq!(form.for_role(role), policy.for_role(role), "{role:?} in {form:?}");
+                }
+            }
+        }
     }
 
     #[test]

@@ -584,6 +584,12 @@ export interface CurrentUser {
 
 export type DeliveryState = 'waiting' | 'accepted' | 'failed';
 
+/** The rights that are denied to those without a listed role, of those that everyone has by default. */
+export interface DeniedRights {
+  guests: Right[];
+  other_roles: Right[];
+}
+
 export interface Departure {
   left_at: string | null;
   participant_id: string;
@@ -1913,6 +1919,7 @@ export interface PlatformRoom {
 
 /** The rules of a tenant. */
 export interface Policy {
+  denied_rights?: DeniedRights;
   /** The email domains of the organisation, in lower case. */
   domains: string[];
   /** Whether attendance and analytics have engagement scores. */
@@ -1921,7 +1928,7 @@ export interface Policy {
   guests: Right[];
   /** The time without activity after which a sign-in expires. */
   idle_minutes: number | null;
-  /** Whether the lists of rights decide about `search_users`, `erase_self` and `rename_self`. Otherwise, everyone has all three. */
+  /** Whether a list of rights denies `search_users`, `erase_self` and `rename_self` by leaving them out. Beside `denied_rights`, only a list that has one of them does. */
   lists_account_rights?: boolean;
   /** The defaults that hosts can't loosen. */
   locked: LockableSetting[];
@@ -2499,6 +2506,8 @@ export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
 
 /** The rights of one role. */
 export interface RoleRights {
+  /** The rights that the role lacks, of those that everyone has by default. */
+  denied_rights?: Right[];
   rights: Right[];
   /** A user type, in lower case. */
   role: string;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use plenary_directory::model::{
-    ADMIN, GUEST_ROLE, LockableSetting, MeetingDefaults, Policy, Preset, RetentionDays, Right, RoleRights,
+    ADMIN, DeniedRights, GUEST_ROLE, LockableSetting, MeetingDefaults, Policy, Preset, RetentionDays, Right, RoleRights,
 };
 
 use super::view::RetentionLimits;
@@ -25,6 +25,8 @@ const _: () = assert!((ROLES_MAX + DOMAINS_MAX) * 4 * NAME_MAX <= 28 * 1024);
 /// The longest retention period, as in the preview.
 const DAYS_MAX: u64 = 36_500;
 
+const DENIED_RIGHTS: Protective = Protective::always("denied_rights").hints("denied");
+
 pub(super) const NO_POLICY: &str = "the body is not a policy, and would allow everything: send the fields of `policy`, or of \
     one of the `presets`, from GET /api/policy";
 
@@ -39,6 +41,7 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     fields.about("retention", "How many days data is kept, within the operator's limits.");
     fields.about("engagement_scores", "Whether attendance and analytics have engagement scores.");
     fields.about("idle_minutes", "The time without activity after which a sign-in expires. Default: never.");
+    fields.about("denied_rights", "What other roles and guests lack, of the rights that everyone has by default.");
     check_shape(fields);
     fields.about("confirm_deletion", "Required if a shorter retention period makes data due for deletion.");
     let open = Preset::Open.policy();
@@ -61,17 +64,38 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
         fields.protective(Protective::always("idle_minutes"), |fields, name| fields.integer(name, 5..=1440));
     let [other_roles, guests] =
         ["other_roles", "guests"].map(|name| fields.protective(Protective::always(name), read_rights));
+    let denied_rights = fields.protective(DENIED_RIGHTS, |fields, name| {
+        fields.object(name, |fields| {
+            fields.about("other_roles", "The rights that users lack whose role is absent or not listed.");
+            fields.about("guests", "The rights that people without an account lack.");
+            let mut read = |name, listed: &Option<_>| {
+                fields.protective(Protective::always(name), |fields, name| read_denied(fields, name, listed.as_ref()))
+            };
+            DeniedRights { other_roles: read("other_roles", &other_roles), guests: read("guests", &guests) }
+        })
+    });
     let mut given = roles.iter().map(|one| &one.rights).chain(&other_roles).chain(&guests).flatten();
     let names_account_right = given.any(|right| Right::OF_ACCOUNTS.contains(right));
     fields.about(
         "lists_account_rights",
-        "If false, everyone has `search_users`, `erase_self` and `rename_self`. Default: true if a list has one of them.",
+        "Whether a list of rights denies `search_users`, `erase_self` and `rename_self` by leaving them out. Beside \
+         `denied_rights`, only a list that has one of them does. Default: true if a list has one of them and there is \
+         no `denied_rights`.",
     );
+    let has_denials = denied_rights.is_some();
+    let lists_account_rights = fields.boolean("lists_account_rights").unwrap_or(names_account_right && !has_denials);
+    // An omitted list has only the rights that need to be listed, so that it overrides no denial.
+    let is_listed = |right: &Right| {
+        Right::OPT_IN.contains(right) || lists_account_rights && !has_denials && Right::OF_ACCOUNTS.contains(right)
+    };
+    let or_open =
+        |given: Option<_>, open: BTreeSet<_>| given.unwrap_or_else(|| open.into_iter().filter(is_listed).collect());
     let policy = Policy {
-        lists_account_rights: fields.boolean("lists_account_rights").unwrap_or(names_account_right),
+        lists_account_rights,
+        denied_rights,
         roles,
-        other_roles: other_roles.unwrap_or(open.other_roles),
-        guests: guests.unwrap_or(open.guests),
+        other_roles: or_open(other_roles, open.other_roles),
+        guests: or_open(guests, open.guests),
         domains: read_domains(fields),
         meeting_defaults: fields
             .protective(Protective::always("meeting_defaults").hints("defaults"), |fields, name| {
@@ -105,8 +129,10 @@ fn check_shape(fields: &mut Fields<'_>) {
 fn read_role(fields: &mut Fields<'_>) -> Option<RoleRights> {
     fields.about("role", "A user type. `application` stands for LiveKit keys, and for API keys without a user type.");
     fields.about("rights", "What the role may do.");
+    fields.about("denied_rights", "What the role lacks, of the rights that everyone has by default.");
     let role = fields.text("role", 1..=NAME_MAX).map(|role| text::symbol(&role).to_lowercase());
     let rights = read_rights(fields, "rights");
+    let denied_rights = fields.protective(DENIED_RIGHTS, |fields, name| read_denied(fields, name, rights.as_ref()));
     let (role, rights) = (fields.require("role", role), fields.require("rights", rights));
     match role.as_deref() {
         Some(ADMIN) => {
@@ -115,7 +141,19 @@ fn read_role(fields: &mut Fields<'_>) -> Option<RoleRights> {
         Some(GUEST_ROLE) => fields.add_error("role", "reserved", "send the rights of guests as `guests`"),
         Some(_) | None => {}
     }
-    Some(RoleRights { role: role?, rights: rights? })
+    Some(RoleRights { role: role?, rights: rights?, denied_rights })
+}
+
+/// A right that is also `listed` is granted: a program that doesn't know denials sends them back unchanged.
+fn read_denied(fields: &mut Fields<'_>, name: &str, listed: Option<&BTreeSet<Right>>) -> BTreeSet<Right> {
+    let deniable = Right::ALL.into_iter().filter(|right| !Right::OPT_IN.contains(right));
+    let names: Vec<_> = deniable.map(|right| (right.name(), right)).collect();
+    let mut denied: BTreeSet<Right> = fields.choices(name, &names).into_iter().flatten().collect();
+    for right in listed.into_iter().flatten().filter(|right| denied.remove(right)) {
+        let message = format!("`{}` is also granted, so it is not denied: remove it from the rights", right.name());
+        fields.add_warning(name, message);
+    }
+    denied
 }
 
 fn read_rights(fields: &mut Fields<'_>, name: &str) -> Option<BTreeSet<Right>> {

@@ -48,13 +48,14 @@ async fn replace(app: App, Admin(admin): Admin, if_match: IfMatch, body: JsonObj
     let (policy, is_confirmed) = body.read(|fields| Some(read_policy(fields, RetentionLimits::of(&app.settings))))?;
     let (state, tenant) = (app.directory().read_linearizable().await?, admin.tenant.clone());
     let expected = if_match.expected(state.policy_revision(&tenant));
+    let policy = if state.stores_policies_as_sent() { policy } else { policy.compact() };
     let (retention, now) = (policy.retention, app.services.clock.now());
     if !is_confirmed && app.background.run(move || deletes_data(&state, &tenant, retention, now)).await? {
         let message = "this `retention` deletes data within minutes: check GET /api/retention/preview with the same \
             periods, and send `confirm_deletion: true`";
         return Err(Problem::of_field(Code::Conflict, "confirm_deletion", "required", message));
     }
-    let command = PolicyCommand::Set { tenant: admin.tenant.clone(), policy: Arc::new(policy.compact()), expected };
+    let command = PolicyCommand::Set { tenant: admin.tenant.clone(), policy: Arc::new(policy), expected };
     let written = app.propose(admin.audit_context(), None, Command::Policy(command)).await?;
     let state = app.directory().read_at_least(written.revision).await?;
     let (tag, response) = respond(&app, state, admin.tenant.clone()).await?;

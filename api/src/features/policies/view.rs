@@ -71,8 +71,9 @@ impl PolicyDetails {
     pub(super) fn new(state: &State, tenant: &TenantId, retention_limits: RetentionLimits) -> Self {
         // Cluster version 4 could not store all rules of the presets.
         let offered = if state.cluster_version() >= 5 { Preset::policy } else { Preset::policy_of_version_4 };
-        let [open, school, confidential] = [Preset::Open, Preset::School, Preset::Confidential].map(offered);
-        let policy = state.policy(tenant).unwrap_or(&open).clone().explicit();
+        let [open, school, confidential] =
+            [Preset::Open, Preset::School, Preset::Confidential].map(|one| offered(one).with_denials());
+        let policy = state.policy_to_edit(tenant).unwrap_or_else(|| open.clone());
         Self {
             chosen: state.policy(tenant).is_some(),
             preset: Preset::of(&policy),

@@ -20,6 +20,7 @@ export const OPEN: Policy = {
   retention: { meeting_days: null, occurrence_days: null, recording_days: null },
   engagement_scores: true,
   idle_minutes: null,
+  lists_account_rights: true,
 };
 
 export const SCHOOL: Policy = {

@@ -46,8 +46,7 @@ impl Preset {
     /// The preset that a policy equals, apart from what no preset can know.
     #[must_use]
     pub fn of(policy: &Policy) -> Option<Self> {
-        let general =
-            Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.clone().explicit() };
+        let general = Policy { domains: BTreeSet::new(), retention: RetentionDays::default(), ..policy.explicit() };
         // A policy that was saved in cluster version 4 is still the preset that it was.
         let is_same = |preset: &Self| preset.policy() == general || preset.policy_of_version_4() == general;
         [Self::Open, Self::School, Self::Confidential].into_iter().find(is_same)
@@ -66,11 +65,12 @@ fn open() -> Policy {
         engagement_scores: true,
         idle_minutes: None,
         lists_account_rights: true,
+        denied_rights: None,
     }
 }
 
 fn school() -> Policy {
-    let role = |name: &str, rights| RoleRights { role: name.to_owned(), rights };
+    let role = |name: &str, rights| RoleRights { role: name.to_owned(), rights, denied_rights: BTreeSet::new() };
     let staff = |name: &str| {
         role(name, ORGANISING.into_iter().chain([Right::Record, Right::Stream]).chain(Right::OF_ACCOUNTS).collect())
     };

@@ -8,7 +8,18 @@
   import { Requests } from '../../rest/requests.svelte';
   import AttendeeDefaults from './AttendeeDefaults.svelte';
   import DefaultFields from './DefaultFields.svelte';
-  import { isSame, type Loss, lossesOf, type Preset, presetOf, PRESETS, shortensRetention, withPreset } from './draft';
+  import {
+    explicit,
+    isSame,
+    type Loss,
+    lossesOf,
+    type Preset,
+    presetOf,
+    PRESETS,
+    shortensRetention,
+    withDenials,
+    withPreset,
+  } from './draft';
   import { policiesText as words } from './en-portal';
   import PresetChoice from './PresetChoice.svelte';
   import PrivacyFields from './PrivacyFields.svelte';
@@ -30,7 +41,7 @@
 
   // svelte-ignore state_referenced_locally
   let { etag } = details;
-  let stored = $state.raw(initial);
+  let stored = $state.raw(explicit(initial));
   let policy = $state(withPreset(initial, suggested === undefined ? initial : presets[suggested]));
   let wasSaved = $state(false);
   let review = $state.raw<{ losses: Loss[]; preview: RetentionPreview | undefined } | undefined>();
@@ -46,7 +57,8 @@
     const [sent, before] = [$state.snapshot(policy), stored];
     const confirmsDeletion = review?.preview !== undefined;
     // The page may have been open for days, and saving replaces the whole policy.
-    ({ policy: stored, etag } = await replacePolicy(api, sent, { confirmsDeletion, ifMatch: etag }));
+    const saved = await replacePolicy(api, withDenials(sent), { confirmsDeletion, ifMatch: etag });
+    [stored, etag] = [explicit(saved.policy), saved.etag];
     // Show the server's spelling, unless the user has gone on editing.
     if (isSame(policy, sent)) policy = structuredClone(stored);
     wasSaved = true;

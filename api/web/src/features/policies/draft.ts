@@ -24,6 +24,36 @@ export type Preset = (typeof PRESETS)[number];
 
 const NEED_HOST: readonly Right[] = ['create_meetings', 'personal_room'];
 
+/** The rights that everyone has unless they are denied. */
+const OPT_OUT: readonly Right[] = ['search_users', 'erase_self', 'rename_self'];
+
+/** The same rules with all rights in the lists, which is the form that the page edits. */
+export function explicit({ denied_rights: denials, ...policy }: Policy): Policy {
+  const granted = (listed: readonly Right[], denied: readonly Right[] = []): Right[] => {
+    const isComplete = policy.lists_account_rights && (!denials || OPT_OUT.some((one) => listed.includes(one)));
+    return RIGHTS.filter(
+      (one) => listed.includes(one) || (OPT_OUT.includes(one) && !isComplete && !denied.includes(one)),
+    );
+  };
+  return {
+    ...policy,
+    roles: policy.roles.map(({ role, rights, denied_rights: denied }) => ({ role, rights: granted(rights, denied) })),
+    other_roles: granted(policy.other_roles, denials?.other_roles),
+    guests: granted(policy.guests, denials?.guests),
+    lists_account_rights: true,
+  };
+}
+
+/** Names what an `explicit` policy denies, so that programs which don't know these rights can edit it afterwards. */
+export function withDenials(policy: Policy): Policy {
+  const missing = (listed: readonly Right[]): Right[] => OPT_OUT.filter((one) => !listed.includes(one));
+  return {
+    ...policy,
+    roles: policy.roles.map((one) => ({ ...one, denied_rights: missing(one.rights) })),
+    denied_rights: { other_roles: missing(policy.other_roles), guests: missing(policy.guests) },
+  };
+}
+
 /** Grants or withdraws a right, together with those that it needs or that need it. */
 export function withRight(rights: readonly Right[], right: Right, isGranted: boolean): Right[] {
   if (!isGranted) return rights.filter((one) => one !== right && !(right === 'host' && NEED_HOST.includes(one)));
@@ -32,7 +62,7 @@ export function withRight(rights: readonly Right[], right: Right, isGranted: boo
 
 /** A preset, with the parts of a policy that no preset decides. */
 export function withPreset({ domains, retention }: Policy, preset: Policy): Policy {
-  return structuredClone({ ...preset, domains: [...domains], retention: { ...retention } });
+  return structuredClone({ ...explicit(preset), domains: [...domains], retention: { ...retention } });
 }
 
 /** Responses have these permissions only while they are denied. */

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { click, clickRole, fill, hasFocus, isGone, press, shows, showsAlert, textsOf, user } from '../../testing/page';
 import { detailsOf, OPEN, ownPolicy, SCHOOL } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
+import { withDenials } from './draft';
 import Policies from './Policies.svelte';
 import PresetPrompt from './PresetPrompt.svelte';
 
@@ -31,7 +32,7 @@ it('fills the page from a suggested preset, and keeps domains and retention', as
   await click('save-policy');
   await shows('review-dialog', 'Parent (3 users)');
   await click('confirm-policy');
-  expect(await server.received(SAVE)).toEqual({ ...SCHOOL, ...own });
+  expect(await server.received(SAVE)).toEqual(withDenials({ ...SCHOOL, ...own }));
   await shows('policy-status', 'Saved.');
 });
 
@@ -45,15 +46,28 @@ it('saves changed rights, defaults, locks and switches', async () => {
   await hasFocus('new-role');
   await fill({ 'policy-domains': '@X.org', 'default-guests_allowed': 'false', 'policy-idle': '30' });
   await click('policy-engagement', 'save-policy');
-  expect(await server.received(SAVE)).toEqual({
-    ...SCHOOL,
-    roles: [SCHOOL.roles[1], { role: 'parent', rights: ['host', 'personal_room'] }],
-    guests: ['host'],
-    domains: ['x.org'],
-    meeting_defaults: { ...SCHOOL.meeting_defaults, guests_allowed: false },
-    locked: ['guests_allowed', 'private_chat'],
-    engagement_scores: true,
-    idle_minutes: 30,
+  expect(await server.received(SAVE)).toEqual(
+    withDenials({
+      ...SCHOOL,
+      roles: [...SCHOOL.roles.slice(1), { role: 'parent', rights: ['host', 'personal_room'] }],
+      guests: ['host'],
+      domains: ['x.org'],
+      meeting_defaults: { ...SCHOOL.meeting_defaults, guests_allowed: false },
+      locked: ['guests_allowed', 'private_chat'],
+      engagement_scores: true,
+      idle_minutes: 30,
+    }),
+  );
+});
+
+it('shows the rights that a policy does not deny, and denies one by name', async () => {
+  await open({ ...SCHOOL, lists_account_rights: false, denied_rights: { other_roles: ['erase_self'], guests: [] } });
+  expect(['student-erase_self', 'others-erase_self'].map((name) => isChecked(`right-${name}`))).toEqual([true, false]);
+  expect(textsOf('policy-status')).toEqual(['']);
+  await click('right-student-search_users', 'save-policy');
+  expect(await server.received(SAVE)).toMatchObject({
+    roles: [{ rights: ['erase_self', 'rename_self'], denied_rights: ['search_users'] }, { denied_rights: [] }],
+    denied_rights: { other_roles: ['erase_self'], guests: [] },
   });
 });
 

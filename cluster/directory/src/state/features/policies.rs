@@ -15,6 +15,9 @@ use std::sync::Arc;
 use crate::model::{Author, MeetingId, Policy, TenantId, Timestamp};
 use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
+/// Before this cluster version, a policy is stored in its [compact](Policy::compact) form.
+const POLICIES_AS_SENT_SINCE: u8 = 6;
+
 /// A command about a tenant's policy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PolicyCommand {
@@ -34,6 +37,8 @@ pub(crate) struct StoredPolicy {
     revision: u64,
     /// When the idle sign-out was turned on.
     idle_since: Option<Timestamp>,
+    /// Whether the policy has the form that its author gave it.
+    is_as_sent: bool,
 }
 
 impl FeatureCommand for PolicyCommand {
@@ -53,7 +58,8 @@ impl FeatureCommand for PolicyCommand {
         }
         let since = state.policies.get(tenant).and_then(|old| old.idle_since).unwrap_or(state.now);
         let idle_since = policy.idle_minutes.map(|_| since);
-        let stored = StoredPolicy { policy: Arc::clone(policy), revision: state.revision, idle_since };
+        let is_as_sent = state.stores_policies_as_sent();
+        let stored = StoredPolicy { policy: Arc::clone(policy), revision: state.revision, idle_since, is_as_sent };
         state.policies.insert(tenant.clone(), stored);
         state.enforce_policy(tenant);
         Ok(Applied::Done)
@@ -65,6 +71,19 @@ impl State {
     #[must_use]
     pub fn policy(&self, tenant: &TenantId) -> Option<&Policy> {
         self.policies.get(tenant).map(|stored| &*stored.policy)
+    }
+
+    #[must_use]
+    pub fn stores_policies_as_sent(&self) -> bool {
+        self.cluster_version() >= POLICIES_AS_SENT_SINCE
+    }
+
+    /// The policy of a tenant in the form in which administrators get it: as it was sent, if that is known.
+    #[must_use]
+    pub fn policy_to_edit(&self, tenant: &TenantId) -> Option<Policy> {
+        let StoredPolicy { policy, is_as_sent, .. } = self.policies.get(tenant)?;
+        // The compact form has this flag only if its author has denied a right by leaving it out.
+        Some(if *is_as_sent || policy.lists_account_rights { Policy::clone(policy) } else { policy.with_denials() })
     }
 
     /// Log index of the last change to a tenant's policy; 0 if it has none.

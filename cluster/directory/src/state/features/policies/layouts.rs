@@ -6,7 +6,8 @@ use super::{PolicyCommand, StoredPolicy};
 use crate::format::examples::Examples;
 use crate::format::{Decoder, Encoder, FormatError, Layout, enum_layout, struct_layout};
 use crate::model::{
-    AttendeePermissions, LockableSetting, MeetingDefaults, Permission, Policy, RetentionDays, Right, RoleRights,
+    AttendeePermissions, DeniedRights, LockableSetting, MeetingDefaults, Permission, Policy, RetentionDays, Right,
+    RoleRights,
 };
 
 /// Laid out like the denied permissions of a meeting.
@@ -48,7 +49,8 @@ enum_layout!(LockableSetting {
     6 since 5: MaxParticipants,
     7 since 5: Attendees(permission),
 });
-struct_layout!(RoleRights { role, rights });
+struct_layout!(RoleRights { role, rights } since 6 { denied_rights });
+struct_layout!(DeniedRights { other_roles, guests });
 struct_layout!(MeetingDefaults {
     waiting_room_enabled,
     guests_allowed,
@@ -68,6 +70,6 @@ struct_layout!(Policy {
     retention,
     engagement_scores,
     idle_minutes,
-} since 5 { lists_account_rights });
-struct_layout!(StoredPolicy { policy, revision, idle_since });
+} since 5 { lists_account_rights } since 6 { denied_rights });
+struct_layout!(StoredPolicy { policy, revision, idle_since } since 6 { is_as_sent });
 enum_layout!(PolicyCommand { 0 since 4: Set { tenant, policy, expected } });
