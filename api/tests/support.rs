@@ -1,5 +1,6 @@
 //! A server with an in-memory directory and a fake media plane.
 
+pub(crate) mod applications;
 pub(crate) mod campus;
 pub(crate) mod conformance;
 pub(crate) mod encoders;

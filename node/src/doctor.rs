@@ -14,6 +14,7 @@
 //!
 //! **Invariant:** no check needs a quorum, and each one of a running node ends within [`CHECK_TIMEOUT`].
 
+mod api_keys;
 mod bucket;
 mod certificate;
 mod cluster;
@@ -129,6 +130,7 @@ impl Doctor {
         findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
         findings.extend(streams::check(state.streams()));
+        findings.extend(api_keys::check(&state.suspended_keys()));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
         let findings = [cluster::judge(&status), files, links::judge(&links, &status.unreachable), findings].concat();

@@ -148,6 +148,12 @@ impl Issuer {
         self.is_provider().then(|| self.provider().map_or_else(claimed, str::to_owned))
     }
 
+    /// The configured `iss`, or else an empty text, if this issuer accepts a token.
+    pub(crate) fn name_for(&self, token: &str) -> Option<String> {
+        let [(_, issuer), _] = &self.parties;
+        self.verify(token).ok().map(|_| issuer.as_deref().unwrap_or_default().trim_end_matches('/').to_owned())
+    }
+
     /// The time by the clock against which expiry is checked.
     pub(super) fn now(&self) -> Timestamp {
         self.clock.now()

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod attendees;
+mod editing;
 mod meetings;
 
 use std::sync::Arc;
@@ -227,7 +228,7 @@ async fn only_a_policy_that_knows_them_limits_the_search_and_self_erasure() {
     choose(&world, "school").await;
     assert_eq!([allowed("student").await, allowed("teacher").await], [[403; 2], [200; 2]]);
     let released = as_admin(&world, "PUT", "policy", json!({"roles": [{"role": "student", "rights": []}]})).await;
-    assert_eq!(released["policy"]["roles"][0]["rights"], json!(["search_users", "erase_self", "rename_self"]));
+    assert_eq!(released["policy"]["roles"][0]["rights"], json!([]));
     assert_eq!(allowed("student").await, [200; 2]);
     as_admin(&world, "PUT", "policy", json!({"other_roles": ["erase_self"]})).await;
     assert_eq!(allowed("student").await, [403, 200]);

@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
-use std::time::Duration;
 
-use plenary_api::auth::User;
 use plenary_api::settings::Limits;
 use plenary_directory::clock::Clock;
 use plenary_directory::model::Timestamp;
@@ -18,6 +16,7 @@ use super::steps::Step;
 use crate::features::profiles::mock_provider::MockProvider;
 use crate::lti::platform::MockPlatform;
 use crate::support::World;
+use crate::support::applications::{PORTAL, signed, with_applications};
 use crate::support::campus::Campus;
 
 pub(crate) const TENANT: &str = "campus_123";
@@ -41,10 +40,8 @@ pub(crate) struct School {
     millis: Arc<AtomicI64>,
 }
 
-pub(crate) fn external_token(world: &World, id: &str, address: String, user_type: &str) -> String {
-    let (id, tenant, name) = (id.parse().unwrap(), TENANT.parse().unwrap(), Some("Someone".to_owned()));
-    let user = User { name, email: Some(address), user_type: Some(user_type.to_owned()), ..User::new(id, tenant) };
-    world.tokens.issue_user(&user, Clock::system().now(), Duration::from_hours(100)).unwrap()
+pub(crate) fn external_token(id: &str, address: &str, user_type: &str) -> String {
+    signed(PORTAL, json!({"sub": id, "name": "Someone", "email": address, "user_type": user_type}))
 }
 
 impl School {
@@ -52,7 +49,7 @@ impl School {
         let millis = Arc::new(AtomicI64::new(Clock::system().now().millis()));
         let (time, provider) = (Arc::clone(&millis), MockProvider::new("https://id.example.org"));
         let clock = Clock::from_fn(move || Timestamp::from_millis(time.load(Ordering::Relaxed)));
-        let (mut world, mut copy) = (World::new(), World::new());
+        let (mut world, mut copy) = (with_applications(World::new()), World::new());
         world.settings.limits = Limits::NONE;
         world.settings.sends_mails = true;
         world.settings.url = Some(SITE.to_owned());
@@ -61,7 +58,7 @@ impl School {
         world.settings.platform_client = Some(Arc::clone(&lti) as _);
         copy.settings = world.settings.clone();
         copy.services.storage = Arc::clone(&world.services.storage);
-        let operator = external_token(&world, "operator", "operator@example.org".to_owned(), "admin");
+        let operator = external_token("operator", "operator@example.org", "admin");
         let (node, copy) = (Node::new(world, clock.clone()).await, Node::new(copy, clock).await);
         let livekit_key = node.post("livekit/keys", &operator, json!({"name": "App"})).await?;
         let users = [

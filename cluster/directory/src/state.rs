@@ -66,7 +66,9 @@ pub use event::{Ballot, Event, EventKind, MeetingList};
 pub use event_log::OUTBOX_CAP;
 use feature::{FeatureCommand, Growth, Hooks};
 pub use features::FeatureRejection;
+pub use features::accounts::appointments::{RoleReport, RoleSource};
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
+pub use features::accounts::maker_rights::{Demotion, SuspendedKey};
 pub use features::accounts::makers::Secret;
 pub use features::accounts::rejection::AccountRejection;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
@@ -329,6 +331,10 @@ macro_rules! for_each_table {
             136 since 3: livekit_room_names: Table<(TenantId, String), MeetingId> => kept,
             /// The policy of each tenant that has chosen one.
             160 since 4: policies: Table<TenantId, crate::state::features::policies::StoredPolicy> => kept,
+            /// Who has made each user without an account an administrator.
+            161 since 6: appointments: Table<(TenantId, UserId), crate::state::features::accounts::appointments::Appointment> => kept,
+            /// The roles that applications had before their last API key was removed.
+            162 since 6: key_roles: Table<(TenantId, UserId), String> => kept,
             /// The rows of these two tables are deleted when their meeting ends.
             180 since 4: streams: Table<MeetingId, Arc<crate::state::Stream>> => kept,
             181 since 4: stream_consents: Table<(MeetingId, ParticipantId), crate::state::features::streams::consents::StreamConsent> => kept,

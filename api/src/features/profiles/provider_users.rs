@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{Author, TenantId};
-use plenary_directory::state::{AccountCommand, Command, State};
+use plenary_directory::state::{AccountCommand, Command, RoleReport, State};
 
 use crate::app::App;
 use crate::auth::{Mapped, Report, SignInError, User};
@@ -49,7 +49,9 @@ pub(super) fn admit(
 
 /// Stores a known user's role if it has changed at the provider. That ends their sessions, which carry the old role.
 pub(super) async fn store_new_role(app: &App, state: &State, user: &User) -> Result<(), Problem> {
-    if state.person(&user.tenant, &user.id).is_none_or(|known| known.user_type == user.user_type) {
+    // Another issuer's token may have stored the same role already.
+    let is_demoted = state.is_demotion(&RoleReport::of_provider(&user.tenant, &user.id, user.user_type.as_ref()));
+    if state.person(&user.tenant, &user.id).is_none_or(|known| known.user_type == user.user_type && !is_demoted) {
         return Ok(());
     }
     let User { id, tenant, user_type, .. } = user.clone();

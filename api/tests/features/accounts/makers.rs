@@ -7,22 +7,30 @@ use serde_json::{Value, json};
 use super::access::{account, key, post};
 use crate::features::polls::Scene;
 use crate::support::World;
+use crate::support::applications::{PORTAL, application_token, with_applications};
 use crate::support::campus::{as_admin, succeed, text};
 use crate::support::recorder::Recorder;
 
+fn token(world: &World, user: &str, role: &str) -> String {
+    match world.settings.issuers.is_empty() {
+        true => world.token_with(user, "campus_123", Some(role)),
+        false => application_token(PORTAL, user, role),
+    }
+}
+
 /// Makes a write with a token that has this role.
 async fn show_role(world: &World, user: &str, role: &str) {
-    post(world, &world.token_with(user, "campus_123", Some(role)), "/api/auth/activity", json!({})).await;
+    post(world, &token(world, user, role), "/api/auth/activity", json!({})).await;
 }
 
 #[tokio::test]
 async fn an_administrators_secrets_work_only_while_they_are_one() {
     for has_account in [true, false] {
-        let world = World::new();
+        let world = with_applications(World::new());
         let (head, _) = account(&world, "head@example.org", "admin").await;
         let (id, eve) = match has_account {
             true => account(&world, "eve@example.org", "admin").await,
-            false => ("eve".to_owned(), world.token_with("eve", "campus_123", Some("admin"))),
+            false => ("eve".to_owned(), token(&world, "eve", "admin")),
         };
         let (_, first) = key(&world, &eve, "sync").await;
         let (_, second) = key(&world, &first, "backup").await;

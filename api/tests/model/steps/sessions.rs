@@ -36,7 +36,7 @@ impl School {
         } else {
             // The issuer's earlier tokens may have another role, and nothing can revoke them.
             self.facts.credentials.retain(|one| one.owner != who || one.secret != Secret::UserToken);
-            external_token(self.node.world(), &subject(who), who.address(), self.facts.user_type(who))
+            external_token(&subject(who), &who.address(), self.facts.user_type(who))
         };
         if who.has_issuer() && who.is_user() {
             // The cluster learns of such a user, and of their role, when they store something.

@@ -14,7 +14,7 @@ use plenary_api::ports::ldap::{ISSUER, LdapError};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{Author, TenantId, UserId};
-use plenary_directory::state::{AccountCommand, Command, State};
+use plenary_directory::state::{AccountCommand, Command, RoleReport, State};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -149,7 +149,10 @@ pub(super) fn change(
         }
         Standing::Active if requires_role => None,
         Standing::Active | Standing::Role(_) if is_ours => Some(AccountCommand::EnableByProvider { tenant, user }),
-        Standing::Role(user_type) if user_type != stored => {
+        Standing::Role(user_type)
+            if user_type != stored
+                || state.is_demotion(&RoleReport::of_provider(&tenant, &user, user_type.as_ref())) =>
+        {
             Some(AccountCommand::SetUserTypeByProvider { tenant, user, user_type })
         }
         Standing::Active | Standing::Role(_) => None,

@@ -128,6 +128,7 @@ impl Command {
                 | AccountCommand::Enable { .. }
                 | AccountCommand::DisableByProvider { .. }
                 | AccountCommand::EnableByProvider { .. }
+                | AccountCommand::ReportRole(_)
                 | AccountCommand::SetUserTypeByProvider { .. } => changes_access(NONE),
                 AccountCommand::AddImportPart { .. } => keeps_access(NONE),
             },

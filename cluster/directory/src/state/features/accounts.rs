@@ -2,9 +2,12 @@
 
 pub(crate) mod access;
 mod api_keys;
+pub(crate) mod appointments;
 pub(crate) mod import;
 mod invitation_mails;
 mod issued;
+mod key_roles;
+mod lost_webhooks;
 pub(crate) mod maker_rights;
 pub(crate) mod makers;
 mod people;
@@ -18,6 +21,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use self::access::Cause;
+use self::appointments::RoleReport;
 use self::import::{Import, InvitedPerson};
 use self::makers::Secret;
 use crate::format::{enum_layout, struct_layout};
@@ -118,6 +122,8 @@ pub enum AccountCommand {
         user: UserId,
         user_type: Option<String>,
     },
+    /// Stores the role in the token of a user without an account.
+    ReportRole(Arc<RoleReport>),
 }
 
 /// The details that a person enters when accepting an invitation.
@@ -155,6 +161,7 @@ enum_layout!(AccountCommand {
     360 since 4: DisableByProvider { tenant, user },
     361 since 4: EnableByProvider { tenant, user },
     362 since 4: SetUserTypeByProvider { tenant, user, user_type },
+    363 since 6: ReportRole(report),
 });
 
 impl FeatureCommand for AccountCommand {
@@ -168,6 +175,7 @@ impl FeatureCommand for AccountCommand {
                 Properties::audited("account.invite").creates(invitation.id.uuid())
             }
             Self::AddImportPart { .. } => Properties::default(),
+            Self::ReportRole(_) => Properties::default().frees_space(),
             Self::Import(_) => Properties::audited("account.import"),
             Self::SetUserType { .. } | Self::SetUserTypeByProvider { .. } => {
                 Properties::audited("account.set_user_type").frees_space()
@@ -193,6 +201,7 @@ impl FeatureCommand for AccountCommand {
             }
             Self::Import(import) => state.import_users(import, by),
             Self::SetUserType { tenant, user, user_type } => state.set_user_type(tenant, user, user_type.as_ref()),
+            Self::ReportRole(report) => state.report_role(report),
             Self::RevokeInvitation { tenant, invitation } => state.revoke_invitation(tenant, *invitation),
             Self::Accept { invitation, account } => state.accept_invitation(*invitation, account),
             Self::SetPassword { tenant, user, password_hash, replaces } => {
@@ -377,6 +386,7 @@ impl State {
             || self.recorded_secrets(tenant, user).next().is_some()
             || !self.former_names(tenant, user).is_empty()
             || self.disabled_at(tenant, user).is_some()
+            || self.has_appointment(tenant, user)
     }
 
     /// Whether a user has an account or uses single sign-on. Others depend on the tokens of an application.
@@ -399,6 +409,8 @@ impl State {
         for key in keys {
             self.remove_key(key);
         }
+        self.key_roles.remove(&(tenant.clone(), user.clone()));
+        self.appointments.remove(&(tenant.clone(), user.clone()));
         super::HOOKS.iter().for_each(|hooks| (hooks.erase_user)(self, tenant, user));
         self.discard_import_parts(tenant);
         let found = addresses.iter().flat_map(|address| self.invitations_to(tenant, address));

@@ -274,7 +274,7 @@ impl State {
             AccountCommand::Invite(invitation) | AccountCommand::InviteByMail { invitation, .. } => {
                 Some(invitation.id.to_string())
             }
-            AccountCommand::AddImportPart { .. } | AccountCommand::Import(_) => None,
+            AccountCommand::AddImportPart { .. } | AccountCommand::Import(_) | AccountCommand::ReportRole(_) => None,
             AccountCommand::RevokeInvitation { invitation, .. } | AccountCommand::Accept { invitation, .. } => {
                 Some(invitation.to_string())
             }

@@ -292,9 +292,16 @@ impl State {
 
     pub(crate) fn set_cluster_version(&mut self, version: u8) -> Applied {
         let tracked_vacancies = self.cluster_version() >= 5;
+        let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
         self.cluster_version = self.cluster_version.max(version);
         if !tracked_vacancies {
             self.note_empty_meetings();
+        }
+        if !recorded_appointments && self.records_appointments() {
+            self.begin_appointments();
+        }
+        if !kept_key_roles && self.keeps_key_roles() {
+            self.recover_key_roles();
         }
         self.withhold_audio();
         Applied::Done

@@ -61,8 +61,10 @@ impl State {
     }
 
     pub(crate) fn remove_key(&mut self, id: KeyId) {
+        let role = self.key(id).and_then(|key| self.role_of(&key.tenant, Some(&key.user))).map(str::to_owned);
         if let Some(key) = self.keys.remove(&id) {
             self.index.change_key(Some(&key), None);
+            self.keep_key_role(&key.tenant, &key.user, role);
             self.remove_maker(Secret::ApiKey(id));
             self.stop_streams_of_key(id);
         }

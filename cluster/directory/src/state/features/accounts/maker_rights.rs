@@ -3,11 +3,33 @@
 //! Keys and invitations are checked when they are used ([`State::is_suspended`]), so they work again if a demotion was a
 //! mistake. Webhooks, stream targets and public links hand out content continuously, and end when the right does.
 
+use super::appointments::{Appointment, RoleSource};
 use super::makers::{CHAIN_MAX, Secret, key_named};
 use crate::model::{
     ADMIN, Author, KeyId, MeetingId, Participant, ParticipantStatus, Right, TenantId, UserId, UserKind, is_same_address,
 };
 use crate::state::State;
+
+/// An API key or a LiveKit key that is refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SuspendedKey<'s> {
+    pub tenant: &'s TenantId,
+    pub id: KeyId,
+    pub name: &'s str,
+    /// The former administrator who made it, directly or through other keys.
+    pub maker: &'s UserId,
+    pub cause: Demotion<'s>,
+}
+
+/// How a user lost the role `admin`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Demotion<'s> {
+    /// An administrator edited their account.
+    OfAccount,
+    By(&'s RoleSource),
+    /// In cluster version 5, by any token or sign-in with another role.
+    Unrecorded,
+}
 
 impl State {
     /// Whether a user has lost the role `admin`. The stored role can't tell, since not every token is recorded.
@@ -19,22 +41,44 @@ impl State {
     /// Whether a secret that only administrators can make comes from someone who no longer is one, directly or through
     /// a chain of keys.
     #[must_use]
-    pub fn is_suspended(&self, tenant: &TenantId, mut secret: Secret) -> bool {
+    pub fn is_suspended(&self, tenant: &TenantId, secret: Secret) -> bool {
+        self.demoted_maker(tenant, secret).is_some()
+    }
+
+    fn demoted_maker(&self, tenant: &TenantId, mut secret: Secret) -> Option<&UserId> {
         // Every request with a key asks.
         if self.former_administrators.is_empty() {
-            return false;
+            return None;
         }
+        let is_demoted = |user: &&UserId| self.is_former_administrator(tenant, user);
         for _ in 0..CHAIN_MAX {
-            let Some(maker) = self.maker_of(tenant, secret) else { break };
-            let Some(key) = key_named(maker) else { return self.is_former_administrator(tenant, maker) };
-            if self.key(key).is_some_and(|key| {
-                key.user_type.as_deref() != Some(ADMIN) && self.is_former_administrator(tenant, &key.user)
-            }) {
-                return true;
+            let maker = self.maker_of(tenant, secret)?;
+            let Some(key) = key_named(maker) else { return Some(maker).filter(is_demoted) };
+            let lowered = self.key(key).filter(|key| key.user_type.as_deref() != Some(ADMIN));
+            if let Some(user) = lowered.map(|key| &key.user).filter(is_demoted) {
+                return Some(user);
             }
             secret = Secret::ApiKey(key);
         }
-        false
+        None
+    }
+
+    /// The suspended keys of all tenants, without those that have expired.
+    #[must_use]
+    pub fn suspended_keys(&self) -> Vec<SuspendedKey<'_>> {
+        let api = self.keys.values().filter(|key| key.expires_at.is_none_or(|end| end > self.now));
+        let api = api.map(|key| (&key.tenant, key.id, &key.name, Secret::ApiKey(key.id)));
+        let livekit = self.livekit_keys().map(|key| (&key.tenant, key.id, &key.name, Secret::LiveKitKey(key.id)));
+        let suspended = api.chain(livekit).filter_map(|(tenant, id, name, secret)| {
+            let maker = self.demoted_maker(tenant, secret)?;
+            let cause = match self.appointment(tenant, maker) {
+                Some(Appointment::WithdrawnBy(source)) => Demotion::By(source),
+                _ if self.account(tenant, maker).is_some() => Demotion::OfAccount,
+                Some(Appointment::Unrecorded | Appointment::By(_)) | None => Demotion::Unrecorded,
+            };
+            Some(SuspendedKey { tenant, id, name, maker, cause })
+        });
+        suspended.collect()
     }
 
     /// Whether an API key exists, and has an administrator's rights now.

@@ -1,12 +1,13 @@
 //! Changes a user's role in their tenant, and keeps a tenant from losing its last administrator.
 //!
-//! An administrator, an identity provider or a token can report a new role. All go through [`State::change_role`].
+//! An administrator, an identity provider or a token can report a new role. For the last two,
+//! [`appointments`](super::appointments) decides whether that is a demotion.
 
 use std::sync::Arc;
 
 use super::ACCOUNT_TEXT_MAX;
 use crate::model::{ADMIN, Account, ApiKey, Author, Person, TenantId, UserId, UserKind};
-use crate::state::{AccountCommand, AccountRejection, Applied, Command, Rejection, State};
+use crate::state::{AccountCommand, AccountRejection, Applied, Command, Rejection, RoleReport, State};
 
 impl State {
     pub(super) fn set_user_type(
@@ -38,8 +39,13 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         // Two sign-ins can notice the same change, and the second must not end the session of the first.
-        if before.user_type.as_ref() != user_type {
+        let is_new = before.user_type.as_ref() != user_type;
+        if is_new {
             self.end_provider_sessions(tenant, user);
+        }
+        if self.records_appointments() && self.account(tenant, user).is_none() {
+            self.follow_report(&RoleReport::of_provider(tenant, user, user_type));
+        } else if is_new {
             self.change_role(tenant, user, before.user_type.as_ref(), user_type);
         }
         Ok(Applied::Done)
@@ -53,26 +59,50 @@ impl State {
         before: Option<&String>,
         user_type: Option<&String>,
     ) {
-        let (key, is_demoted) = ((tenant.clone(), user.clone()), is_admin(before) && !is_admin(user_type));
-        if let Some(account) = self.account(tenant, user).cloned() {
-            self.accounts.insert(key.clone(), Arc::new(Account { user_type: user_type.cloned(), ..account }));
+        let is_by_appointment = self.records_appointments() && self.account(tenant, user).is_none();
+        let was_admin = is_admin(before) && !is_admin(user_type);
+        if was_admin && !is_by_appointment {
+            return self.demote(tenant, user, user_type);
         }
-        if let Some(person) = self.person(tenant, user).cloned() {
-            self.people.insert(key.clone(), Arc::new(Person { user_type: user_type.cloned(), ..person }));
+        self.store_role(tenant, user, user_type);
+        if is_admin(user_type) && !is_by_appointment {
+            self.former_administrators.remove(&(tenant.clone(), user.clone()));
         }
+        // An administrator who only uses another token keeps everything.
+        if !was_admin {
+            self.review_role(tenant, user);
+        }
+    }
+
+    /// Gives an administrator another role.
+    pub(super) fn demote(&mut self, tenant: &TenantId, user: &UserId, user_type: Option<&String>) {
+        self.store_role(tenant, user, user_type);
         // An API key that acts as a former administrator must not keep their rights.
-        let own = self.keys_of(tenant, user).filter(|one| is_demoted && is_admin(one.user_type.as_ref()));
+        let own = self.keys_of(tenant, user).filter(|one| is_admin(one.user_type.as_ref()));
         for own in own.cloned().collect::<Vec<ApiKey>>() {
             self.put_key(ApiKey { user_type: user_type.cloned(), ..own });
         }
         if self.cluster_version() >= 5 {
-            if is_demoted {
-                self.former_administrators.insert(key, ());
-                // Their tokens still have the role.
-                self.end_provider_sessions(tenant, user);
-            } else if is_admin(user_type) {
-                self.former_administrators.remove(&key);
-            }
+            self.former_administrators.insert((tenant.clone(), user.clone()), ());
+            // Their tokens still have the role.
+            self.end_provider_sessions(tenant, user);
+        }
+        self.review_role(tenant, user);
+    }
+
+    fn store_role(&mut self, tenant: &TenantId, user: &UserId, user_type: Option<&String>) {
+        let key = (tenant.clone(), user.clone());
+        if let Some(account) = self.account(tenant, user).cloned() {
+            self.accounts.insert(key.clone(), Arc::new(Account { user_type: user_type.cloned(), ..account }));
+        }
+        if let Some(person) = self.person(tenant, user).cloned() {
+            self.people.insert(key, Arc::new(Person { user_type: user_type.cloned(), ..person }));
+        }
+    }
+
+    /// Ends what a user's stored role does not allow.
+    fn review_role(&mut self, tenant: &TenantId, user: &UserId) {
+        if self.cluster_version() >= 5 {
             self.review_secrets_of(tenant, user);
         }
         self.enforce_role(tenant, user);
@@ -121,6 +151,6 @@ impl State {
     }
 }
 
-fn is_admin(user_type: Option<&String>) -> bool {
+pub(super) fn is_admin(user_type: Option<&String>) -> bool {
     user_type.is_some_and(|user_type| user_type == ADMIN)
 }

@@ -1,0 +1,54 @@
+//! Restores the webhooks that cluster version 5 disabled because their maker used a token with another role.
+//!
+//! That version stored neither the cause nor the maker. The audit trail has the maker, and has every other cause.
+
+use super::makers::{Secret, key_named};
+use super::user_types::is_admin;
+use crate::model::{AuditCategory, Author, TenantId, UserId};
+use crate::state::{Command, DisabledBy, FeatureCommand, State, Webhook, WebhookCommand, WebhookPatch};
+
+impl State {
+    /// Enables those whose makers are administrators now, and returns the makers.
+    pub(super) fn restore_webhooks(&mut self, tenant: &TenantId) -> Vec<UserId> {
+        // A receiver whose webhook was replaced would get each event twice.
+        let is_replaced = |old: &Webhook| self.webhooks(tenant).any(|one| one.disabled.is_none() && one.url == old.url);
+        let lost = self.webhooks(tenant).filter(|one| one.disabled == Some(DisabledBy::AccountRemoval));
+        let lost = lost.filter(|one| !is_replaced(one)).filter_map(|one| Some((one.id, self.undemoted_maker(one)?)));
+        let mut makers = Vec::new();
+        for (webhook, (maker, person)) in lost.collect::<Vec<_>>() {
+            let patch = WebhookPatch { is_enabled: Some(true), ..WebhookPatch::default() };
+            let enable = WebhookCommand::Update { tenant: tenant.clone(), webhook, patch };
+            if let Ok(applied) = enable.execute(self, None) {
+                self.set_maker(Secret::Webhook(webhook), tenant, &maker);
+                self.append_audit_entry(&Author::automatic(tenant.clone()), &Command::Webhook(enable), &applied);
+                makers.push(person);
+            }
+        }
+        makers
+    }
+
+    /// The user or key that made a webhook, and the administrator behind it. `None` unless the trail is complete since
+    /// then, and shows that nobody else has changed the webhook and nobody has changed the administrator's role.
+    fn undemoted_maker(&self, webhook: &Webhook) -> Option<(UserId, UserId)> {
+        let (tenant, id) = (&webhook.tenant, Some(webhook.id.to_string()));
+        let trail = self.audit(0).filter(|one| one.tenant == *tenant);
+        let trail = trail.filter(|one| one.category == Some(AuditCategory::Administration));
+        let mut trail = trail.skip_while(|one| one.action != "webhook.create" || one.about != id);
+        let maker = self.owner(trail.next()?.subject)?;
+        let person = key_named(maker).map_or(Some(maker), |key| self.person_behind(tenant, Secret::ApiKey(key)))?;
+        let subjects: Vec<_> = self.subjects(tenant, person).map(|one| Some(one.number().to_string())).collect();
+        let is_clear = trail.all(|one| {
+            let is_by_other =
+                || one.about == id && self.owner(one.subject).is_none_or(|by| by != maker && by != person);
+            let has_other_cause = match one.action.as_str() {
+                "webhook.update" | "webhook.rotate_secret" => is_by_other(),
+                action => action.starts_with("account.") && subjects.contains(&one.about),
+            };
+            one.follows.is_none() && !has_other_cause
+        });
+        let is_administrator = self.person(tenant, person).is_some_and(|one| is_admin(one.user_type.as_ref()))
+            && !self.is_former_administrator(tenant, person)
+            && self.disabled_at(tenant, person).is_none();
+        (is_clear && is_administrator).then(|| (maker.clone(), person.clone()))
+    }
+}
