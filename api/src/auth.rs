@@ -63,7 +63,7 @@ pub(crate) use rejoin::Rejoin;
 pub use renewal::Renewal;
 pub(crate) use report::{Note, Received, Report};
 pub(crate) use reset_link::{HANDED_LINK_LIFETIME, ResetLink};
-pub use saml::{SamlAttributes, SamlFailure, SamlMetadata, SamlProvider, SamlRegistration, SamlUsers};
+pub use saml::{NameIdPolicy, SamlAttributes, SamlFailure, SamlMetadata, SamlProvider, SamlRegistration, SamlUsers};
 pub(crate) use sign_in_flow::SignInFlow;
 pub use signing_secrets::SigningSecrets;
 pub use ticket::Ticket;

@@ -91,11 +91,14 @@ pub(crate) struct Challenge {
     /// For PKCE, which SAML does not have.
     verifier: String,
     redirect_uri: Url,
+    /// Whether a SAML request has asked for a persistent NameID.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) needs_persistent_id: bool,
 }
 
 impl Challenge {
-    pub(super) const fn of_saml(state: String, request: String, consumer: Url) -> Self {
-        Self { state, nonce: request, verifier: String::new(), redirect_uri: consumer }
+    pub(super) const fn of_saml(state: String, request: String, consumer: Url, needs_persistent_id: bool) -> Self {
+        Self { state, nonce: request, verifier: String::new(), redirect_uri: consumer, needs_persistent_id }
     }
 }
 
@@ -199,7 +202,8 @@ impl Provider {
             .add_extra_param("nonce", nonce.clone())
             .set_pkce_challenge(challenge)
             .url();
-        Ok((url, Challenge { state: state.into_secret(), nonce, verifier: verifier.into_secret(), redirect_uri }))
+        let (state, verifier) = (state.into_secret(), verifier.into_secret());
+        Ok((url, Challenge { state, nonce, verifier, redirect_uri, needs_persistent_id: false }))
     }
 
     /// Exchanges the code of an authorization response for the user. `iss` is the response's parameter of that name.

@@ -24,8 +24,8 @@ use saml_rs::metadata::generate_sp_metadata;
 use saml_rs::raw::{Binding, HttpRequest};
 use saml_rs::xml::dom::Node;
 use saml_rs::{
-    AcsEndpoint, AudienceValidationPolicy, EntityId, NameIdCreationPolicy, RelayStateParam, Saml, SamlError, Sp,
-    SpConfig, SpMetadataConfig, SpValidationPolicy, StartSso, XmlSignatureProfile,
+    AcsEndpoint, AudienceValidationPolicy, EntityId, NameIdCreationPolicy, NameIdFormat, RelayStateParam, Saml,
+    SamlError, Sp, SpConfig, SpMetadataConfig, SpValidationPolicy, StartSso, XmlSignatureProfile,
 };
 use tokio::task::spawn_blocking;
 use url::Url;
@@ -37,7 +37,7 @@ use super::report::{Report, WarningLog};
 use crate::client_address::ClientAddress;
 use crate::limits::fair_queue::FairQueue;
 use crate::ports::web::WebClient;
-pub use attributes::{SamlAttributes, SamlUsers};
+pub use attributes::{NameIdPolicy, SamlAttributes, SamlUsers};
 use encryption::NewKey;
 pub use error::SamlFailure;
 pub use metadata::SamlMetadata;
@@ -153,16 +153,38 @@ impl SamlProvider {
         spawn_blocking(generate).await.ok()?
     }
 
+    /// Whether a sign-in needs a persistent NameID. `keeps_ids` says that no user would get another id because of that.
+    pub(crate) async fn needs_persistent_id(
+        &self,
+        now: Timestamp,
+        keeps_ids: impl FnOnce() -> bool,
+    ) -> Result<bool, SamlFailure> {
+        Ok(match self.users.name_id {
+            // Other providers refuse such a request unless they are set up for it.
+            NameIdPolicy::Automatic => {
+                self.users.may_use_name_id() && self.metadata(now).await?.is_keycloak && keeps_ids()
+            }
+            NameIdPolicy::Persistent => true,
+            NameIdPolicy::Any => false,
+        })
+    }
+
     /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs. The `RelayState`
     /// begins with `state_prefix`.
-    pub(crate) async fn start(&self, state_prefix: &str, now: Timestamp) -> Result<(Url, Challenge), SamlFailure> {
+    pub(crate) async fn start(
+        &self,
+        state_prefix: &str,
+        needs_persistent_id: bool,
+        now: Timestamp,
+    ) -> Result<(Url, Challenge), SamlFailure> {
         let metadata = self.metadata(now).await?;
+        let saml = if needs_persistent_id { &self.service.persistent } else { &self.service.saml };
         let state = format!("{state_prefix}{}", Uuid::new_v4().simple());
         let options = if metadata.form_action.is_some() { StartSso::post() } else { StartSso::redirect() };
         let options = options
             .relay_state(RelayStateParam::try_from_option(Some(state.as_str()))?)
             .apply_web_browser_sso_generation_rules();
-        let request = self.service.saml.start_sso(&metadata.descriptor, options)?.outbound;
+        let request = saml.start_sso(&metadata.descriptor, options)?.outbound;
         let parse = |url: &str| Url::parse(url).map_err(SamlFailure::malformed);
         let consumer = parse(self.service.consumer.location().as_str())?;
         let url = if metadata.form_action.is_some() {
@@ -173,7 +195,7 @@ impl SamlProvider {
         } else {
             parse(request.redirect_url()?)?
         };
-        Ok((url, Challenge::of_saml(state, request.id().as_str().to_owned(), consumer)))
+        Ok((url, Challenge::of_saml(state, request.id().as_str().to_owned(), consumer, needs_persistent_id)))
     }
 
     /// Verifies a `SAMLResponse`, and returns its user. The caller must refuse a second response to the same challenge.
@@ -197,7 +219,7 @@ impl SamlProvider {
             service.verify(&metadata, &request, &response, private_key, now)
         });
         let assertion = verified.await.map_err(|_| interrupted())??;
-        self.users.user(&assertion, report)
+        self.users.user(&assertion, challenge.needs_persistent_id, report)
     }
 
     /// Logs the warnings of a sign-in, unless they were logged recently.
@@ -214,6 +236,8 @@ pub(crate) fn names_a_request(response: &str) -> bool {
 /// This cluster as a service provider.
 struct Service {
     saml: Saml<Sp>,
+    /// The same, but its requests ask for a persistent NameID.
+    persistent: Saml<Sp>,
     consumer: AcsEndpoint,
     /// The cluster's public URL.
     site: String,
@@ -233,7 +257,9 @@ impl Service {
             name_id_creation: NameIdCreationPolicy::AllowCreate,
             ..SpValidationPolicy::recommended()
         };
-        Ok(Self { saml: Saml::sp(config)?, consumer, site: site.to_owned(), new_key: OnceLock::new() })
+        let saml = Saml::sp(config.clone())?;
+        config.metadata.name_id_format = vec![NameIdFormat::Persistent];
+        Ok(Self { saml, persistent: Saml::sp(config)?, consumer, site: site.to_owned(), new_key: OnceLock::new() })
     }
 
     /// Returns the assertion of a valid response to the request with the id `request`.

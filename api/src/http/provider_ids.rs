@@ -3,6 +3,7 @@
 //! Ids are unique only within a provider, so an id belongs to the provider that used it first in its tenant. A provider
 //! that is no longer configured has lost its ids, so that users keep their meetings when it moves to another URL.
 
+use plenary_directory::model::Profile;
 use plenary_directory::state::{Command, ProfileCommand, State};
 
 use super::problem::Problem;
@@ -64,8 +65,19 @@ pub(crate) fn is_taken(app: &App, state: &State, provider: &str, user: &User) ->
 
 /// Records a sign-in, which gives the user's id to `provider`. Returns the revision of the record.
 pub(crate) async fn record(app: &App, provider: &str, user: &User, client: ClientAddress) -> Result<u64, Problem> {
+    record_id(app, provider, user, client, false).await
+}
+
+/// Like [`record`], and notes whether the provider was asked for a persistent id.
+pub(crate) async fn record_id(
+    app: &App,
+    provider: &str,
+    user: &User,
+    client: ClientAddress,
+    has_persistent_id: bool,
+) -> Result<u64, Problem> {
     let (tenant, issuer) = (user.tenant.clone(), provider.to_owned());
-    let command = Command::Profile(ProfileCommand::SignIn { tenant, user: user.id.clone(), issuer });
+    let command = Command::Profile(ProfileCommand::SignIn { tenant, user: user.id.clone(), issuer, has_persistent_id });
     let context = AuditContext { tenant: &user.tenant, actor: &Actor::user(user, client), request: None };
     Ok(app.propose(context, None, command).await?.revision)
 }
@@ -87,6 +99,18 @@ pub(super) async fn check_token(app: &App, provider: &str, user: &User, client: 
         return Err(TokenError::Claim { name: "sub".to_owned(), problem: problem.to_owned() }.into());
     }
     Ok(())
+}
+
+/// Whether asking a provider for persistent ids changes nobody's id: it was asked for them before, or it has no users yet.
+pub(crate) fn can_use_persistent_ids(app: &App, state: &State, provider: &str) -> bool {
+    let verdict = |is_theirs: &dyn Fn(&str) -> bool| {
+        let mut users = state.sign_ins().filter(|(issuer, _)| is_theirs(issuer)).peekable();
+        users.peek().is_some().then(|| users.any(|(_, is_persistent)| is_persistent))
+    };
+    // The users of a provider that is no longer configured may be this one's, if it has moved to another URL.
+    let of_former = || verdict(&|issuer| providers(app).all(|one| one != issuer));
+    state.cluster_version() >= Profile::PERSISTENT_IDS_SINCE_VERSION
+        && verdict(&|issuer| issuer == provider).or_else(of_former).unwrap_or(true)
 }
 
 fn owner<'s>(app: &App, state: &'s State, user: &User) -> Option<&'s str> {

@@ -14,4 +14,11 @@ pub struct Profile {
     pub created_revision: u64,
     /// The language in which the web client last appeared without a chosen `language`.
     pub browser_language: Option<String>,
+    /// Whether `issuer` was asked for a persistent id. Asking for another kind would give its users other ids.
+    pub has_persistent_id: bool,
+}
+
+impl Profile {
+    /// The first cluster version that can store [`Self::has_persistent_id`].
+    pub const PERSISTENT_IDS_SINCE_VERSION: u8 = 6;
 }

@@ -34,6 +34,17 @@ const IDS: &[&str] = &[
     "urn:oid:0.9.2342.19200300.100.1.1",
     "uid",
 ];
+/// Login names, which many organisations give to another person once their user has left.
+const LOGIN_NAMES: &[&str] = &[
+    "urn:oid:1.3.6.1.4.1.5923.1.1.1.6",
+    "eduPersonPrincipalName",
+    "urn:oid:0.9.2342.19200300.100.1.1",
+    "uid",
+    "username",
+    "sAMAccountName",
+    "userPrincipalName",
+    "http://schemas.xmlsoap.org/ws/2005/05/identity/claims/upn",
+];
 const NAMES: &[&str] = &[
     "http://schemas.microsoft.com/identity/claims/displayname",
     "urn:oid:2.16.840.1.113730.3.1.241",
@@ -92,10 +103,22 @@ pub struct SamlAttributes {
     pub user_type: Option<String>,
 }
 
+/// Which kind of NameID a provider is asked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub enum NameIdPolicy {
+    /// A persistent one, if the provider is Keycloak and no user gets another id because of that.
+    #[default]
+    Automatic,
+    Persistent,
+    /// The provider chooses.
+    Any,
+}
+
 /// The operator's settings for the users of one provider.
 #[derive(Debug, Clone, Default)]
 pub struct SamlUsers {
     pub attributes: SamlAttributes,
+    pub name_id: NameIdPolicy,
     /// `None` for the default tenant.
     pub tenant: Option<TenantId>,
     pub mapping: Mapping,
@@ -111,11 +134,37 @@ impl SamlProvider {
 }
 
 impl SamlUsers {
+    pub(super) fn may_use_name_id(&self) -> bool {
+        self.attributes.user.as_deref().is_none_or(|name| name == NAME_ID)
+    }
+
     /// Explains in `report` what is missing or ignored.
-    pub(super) fn user(&self, assertion: &Node, report: &mut Report) -> Result<Mapped, SamlFailure> {
+    pub(super) fn user(
+        &self,
+        assertion: &Node,
+        needs_persistent_id: bool,
+        report: &mut Report,
+    ) -> Result<Mapped, SamlFailure> {
         let sent = Sent::read(assertion);
         report.received.push(Received::of_attributes("assertion", &sent.values));
-        let (source, id) = self.id(&sent, report)?;
+        let (source, id) = self.id(&sent)?;
+        let is_reusable = is_reusable(source, &sent);
+        if is_reusable && needs_persistent_id && self.may_use_name_id() {
+            let problem =
+                "the provider was asked for a persistent NameID, but sent an id that could pass to another person";
+            let fix = "let it send a persistent NameID (in Keycloak, turn off Force name ID format), or to set \
+                `name_id = \"any\"` in `auth.saml`";
+            return Err(SamlFailure::new("reusable_id", problem, fix));
+        }
+        if is_reusable {
+            warn_of_reuse(source, &sent, report);
+        } else if self.attributes.user.is_none() {
+            let message = format!(
+                "the user id comes from `{source}`. Set `attributes.user` in `auth.saml` to that name, so that ids stay \
+                 the same when the provider sends other attributes"
+            );
+            report.inform("id_source", message);
+        }
         // These rules refuse the ids that no provider may use.
         let mut rules = UserRules::new(ClaimNames::default(), TrustedEmails::All);
         (rules.tenant, rules.refuses_own_ids) = (self.tenant.clone(), true);
@@ -135,7 +184,7 @@ impl SamlUsers {
     }
 
     /// The name of the attribute that identifies the user, and its value.
-    fn id<'a>(&'a self, sent: &Sent<'a>, report: &mut Report) -> Result<(&'a str, &'a str), SamlFailure> {
+    fn id<'a>(&'a self, sent: &Sent<'a>) -> Result<(&'a str, &'a str), SamlFailure> {
         let is_transient = sent.format == name_id_format::TRANSIENT;
         let mut candidates = names(self.attributes.user.as_deref(), IDS);
         candidates.retain(|name| !(is_transient && *name == NAME_ID));
@@ -152,18 +201,6 @@ impl SamlUsers {
             });
         };
         let [id] = values[..] else { return Err(no_user_id(format!("`{source}` has several values"))) };
-        if self.attributes.user.is_none() {
-            let message = format!(
-                "the user id comes from `{source}`. Set `attributes.user` in `auth.saml` to that name, so that ids stay \
-                 the same when the provider sends other attributes"
-            );
-            report.inform("id_source", message);
-        }
-        if source == NAME_ID && sent.format == name_id_format::EMAIL_ADDRESS {
-            let message = "the user id is an email address, so a user whose address changes loses their meetings: let \
-                the provider send a persistent NameID, or set `attributes.user` in `auth.saml`";
-            report.warn("id_is_address", message);
-        }
         Ok((source, id))
     }
 
@@ -266,6 +303,26 @@ impl<'a> Sent<'a> {
     fn first(&self, names: &[&str]) -> Option<&'a str> {
         self.all(names).first().copied()
     }
+}
+
+/// Whether the id in this attribute may be a login name or an address.
+fn is_reusable(source: &str, sent: &Sent<'_>) -> bool {
+    if source == NAME_ID {
+        return sent.format != name_id_format::PERSISTENT;
+    }
+    [LOGIN_NAMES, OTHER_NAMES, EMAILS].concat().iter().any(|name| name.eq_ignore_ascii_case(source))
+}
+
+fn warn_of_reuse(source: &str, sent: &Sent<'_>, report: &mut Report) {
+    let is_address = source == NAME_ID && sent.format == name_id_format::EMAIL_ADDRESS || EMAILS.contains(&source);
+    let (code, what) =
+        if is_address { ("id_is_address", "is an email address") } else { ("id_is_reusable", "may be a username") };
+    let message = format!(
+        "the user id in `{source}` {what}, so whoever gets it next inherits the user's meetings, and a user who changes it \
+         loses them: set `name_id = \"persistent\"` in `auth.saml`, or `attributes.user` to an attribute that is never \
+         reused. That changes the ids of existing users, so link each to their new user"
+    );
+    report.warn(code, message);
 }
 
 fn names<'n>(configured: Option<&'n str>, usual: &[&'n str]) -> Vec<&'n str> {

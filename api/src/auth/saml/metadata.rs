@@ -35,6 +35,8 @@ pub struct SamlMetadata {
     pub certificates: Vec<String>,
     /// The URL to which the browser must post requests, if the provider takes none by redirect.
     pub(crate) form_action: Option<String>,
+    /// Whether it has the form of Keycloak's, which sends the username unless it is asked for a persistent NameID.
+    pub(super) is_keycloak: bool,
     /// The provider as the library needs it for a request.
     pub(super) descriptor: IdpDescriptor,
     /// The provider as the library needs it for a response.
@@ -83,7 +85,8 @@ impl SamlMetadata {
         let provider = IdentityProvider::from_metadata(&essentials, EntitySetting::default());
         let provider = provider.map_err(|error| error.to_string())?;
         let form_action = (binding == Binding::Post).then(|| location.to_owned());
-        Ok(Self { entity_id, certificates, form_action, descriptor, provider })
+        let is_keycloak = location.contains("/realms/") && location.ends_with("/protocol/saml");
+        Ok(Self { entity_id, certificates, form_action, is_keycloak, descriptor, provider })
     }
 }
 

@@ -12,6 +12,7 @@ use crate::auth::{Challenge, Mapped, Provider, Report, SamlFailure, SamlProvider
 use crate::client_address::ClientAddress;
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
+use crate::http::provider_ids::can_use_persistent_ids;
 
 #[derive(Clone, Copy)]
 pub(super) enum RedirectProvider<'a> {
@@ -62,7 +63,11 @@ impl<'a> RedirectProvider<'a> {
         match self {
             Self::OpenId(provider) => provider.start(return_page, state_prefix).await,
             Self::Saml(provider) => {
-                provider.start(state_prefix, app.services.clock.now()).await.map_err(SignInError::Saml)
+                let now = app.services.clock.now();
+                let keeps_ids = || can_use_persistent_ids(app, &app.directory().read_local(), provider.issuer());
+                let needs_persistent_id =
+                    provider.needs_persistent_id(now, keeps_ids).await.map_err(SignInError::Saml)?;
+                provider.start(state_prefix, needs_persistent_id, now).await.map_err(SignInError::Saml)
             }
         }
     }

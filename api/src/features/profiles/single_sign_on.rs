@@ -8,6 +8,7 @@ use std::time::Duration;
 use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::AppendHeaders;
+use plenary_directory::model::Profile;
 use plenary_directory::state::{AccountRejection, SIGN_OUT_LIFETIME};
 
 use super::provider_users::store_new_role;
@@ -137,7 +138,9 @@ pub(super) async fn finish(
     if state.cluster_version() >= 4 {
         store_new_role(&app, &state, &user).await?;
     }
-    let revision = provider_ids::record(&app, provider.issuer(), &user, client).await?;
+    let is_persistent =
+        challenge.needs_persistent_id && state.cluster_version() >= Profile::PERSISTENT_IDS_SINCE_VERSION;
+    let revision = provider_ids::record_id(&app, provider.issuer(), &user, client, is_persistent).await?;
     people::remember(&app, &user).await;
     let [session, at_provider] = session_of(&app, provider, &user, &signed_in, revision, &mut report)?;
     provider.log_warnings(&app, &report);

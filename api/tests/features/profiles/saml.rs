@@ -1,6 +1,7 @@
 //! Single sign-on with SAML.
 
 mod encryption;
+mod ids;
 mod outages;
 mod provider;
 mod refusals;
@@ -334,6 +335,7 @@ async fn settings_choose_the_id_and_the_role() {
         mapping: Mapping { admins: vec!["it".to_owned()], roles: roles.into(), requires_role: false },
         ignores_emails: true,
         tenant: Some("campus_123".parse().unwrap()),
+        ..SamlUsers::default()
     };
     let world = world_of(&provider, users);
     let (taken, _) = account(&world, "head@example.org", "admin").await;

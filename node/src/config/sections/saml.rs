@@ -15,6 +15,10 @@ pub struct Saml {
     /// The tenant of the provider's users; empty: the default tenant.
     pub tenant: String,
     pub attributes: Attributes,
+    /// The kind of NameID to ask for: `persistent` or `any`; empty: `persistent` where that is known to be safe.
+    // Left out when it is empty, so that nodes of earlier releases can inherit the other keys.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub name_id: String,
     /// The roles or groups that make a user an administrator.
     pub admins: Vec<String>,
     /// The user types that roles or groups give. The first match counts.
@@ -29,10 +33,10 @@ pub struct Saml {
 
 impl Default for Saml {
     fn default() -> Self {
-        let [metadata, label, tenant] = [const { String::new() }; 3];
+        let [metadata, label, tenant, name_id] = [const { String::new() }; 4];
         let attributes = Attributes::default();
         let (admins, roles) = Default::default();
-        Self { metadata, label, tenant, attributes, admins, roles, require_role: false, trust_emails: true }
+        Self { metadata, label, tenant, attributes, name_id, admins, roles, require_role: false, trust_emails: true }
     }
 }
 

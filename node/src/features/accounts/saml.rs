@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use anyhow::{Context, Result, ensure};
-use plenary_api::auth::{SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
+use anyhow::{Context, Result, bail, ensure};
+use plenary_api::auth::{NameIdPolicy, SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
 
 use super::web::ProviderClient;
 use crate::config::{Config, Saml, mapping};
@@ -24,12 +24,19 @@ pub(crate) fn providers(config: &Config) -> Result<Vec<Arc<SamlProvider>>> {
 }
 
 fn registration(
-    Saml { metadata, label, tenant, attributes, admins, roles, require_role, trust_emails }: &Saml,
+    Saml { metadata, label, tenant, attributes, name_id, admins, roles, require_role, trust_emails }: &Saml,
 ) -> Result<SamlRegistration> {
     let given = |text: &String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
     let [user, name, email, user_type] =
         [&attributes.user, &attributes.name, &attributes.email, &attributes.user_type].map(given);
+    let name_id = match name_id.trim().to_lowercase().as_str() {
+        "" => NameIdPolicy::Automatic,
+        "persistent" => NameIdPolicy::Persistent,
+        "any" => NameIdPolicy::Any,
+        _ => bail!("`name_id` must be \"persistent\" or \"any\""),
+    };
     let users = SamlUsers {
+        name_id,
         attributes: SamlAttributes { user, name, email, user_type },
         tenant: given(tenant).map(|tenant| tenant.parse()).transpose().context("`tenant`")?,
         mapping: mapping(admins, roles, *require_role)?,
@@ -59,6 +66,7 @@ mod tests {
             (site, vec![at("")], "set `metadata`"),
             (site, vec![at("http://id.example.org/metadata")], "use https://"),
             (site, vec![at("/etc/plenary/idp.xml")], "set `label`"),
+            (site, vec![Saml { name_id: "email".to_owned(), ..good() }], "`name_id` must be"),
             (site, vec![good(), good()], "remove one"),
         ] {
             let error = error(url, &sections);

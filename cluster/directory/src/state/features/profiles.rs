@@ -19,7 +19,7 @@ pub enum ProfileCommand {
     /// Changes a user's preferences, and the name of their account.
     Update { tenant: TenantId, user: UserId, patch: Arc<ProfilePatch> },
     /// Records a single sign-on at the provider with this issuer URL.
-    SignIn { tenant: TenantId, user: UserId, issuer: String },
+    SignIn { tenant: TenantId, user: UserId, issuer: String, has_persistent_id: bool },
     /// Queues an email with a reset link for each of these accounts. The list is empty for an unknown address, so that
     /// every request takes the same time and advances the revision.
     MailResetLinks { accounts: Vec<(TenantId, UserId)> },
@@ -53,11 +53,11 @@ impl ProfilePatch {
     }
 }
 
-struct_layout!(Profile { language, timezone, issuer, created_revision } since 4 { browser_language });
+struct_layout!(Profile { language, timezone, issuer, created_revision } since 4 { browser_language } since 6 { has_persistent_id });
 struct_layout!(ProfilePatch { name, language, timezone } since 4 { browser_language });
 enum_layout!(ProfileCommand {
     0 since 3: Update { tenant, user, patch },
-    1 since 3: SignIn { tenant, user, issuer },
+    1 since 3: SignIn { tenant, user, issuer; since 6 has_persistent_id },
     2 since 3: MailResetLinks { accounts },
     3 since 3: RecordResetLink { tenant, user },
     4 since 4: SignOut { request, labels; since 5 user },
@@ -85,9 +85,11 @@ impl FeatureCommand for ProfileCommand {
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Update { tenant, user, patch } => state.update_profile(tenant, user, patch)?,
-            Self::SignIn { tenant, user, issuer } => {
+            Self::SignIn { tenant, user, issuer, has_persistent_id } => {
                 check_size([issuer])?;
-                state.change_profile(tenant, user, |profile| profile.issuer = Some(issuer.clone()));
+                state.change_profile(tenant, user, |profile| {
+                    (profile.issuer, profile.has_persistent_id) = (Some(issuer.clone()), *has_persistent_id);
+                });
                 state.delete_expired_sign_outs();
             }
             Self::SignOut { request, labels, .. } => state.sign_out(*request, labels)?,
@@ -110,6 +112,11 @@ impl State {
     /// The users of all tenants whose latest sign-in was at this provider. It visits all profiles.
     pub fn users_of_provider<'s>(&'s self, issuer: &'s str) -> impl Iterator<Item = &'s (TenantId, UserId)> {
         self.profiles.iter().filter(move |(_, profile)| profile.issuer.as_deref() == Some(issuer)).map(|(user, _)| user)
+    }
+
+    /// The provider of each user's latest sign-in, with [`Profile::has_persistent_id`]. It visits all profiles.
+    pub fn sign_ins(&self) -> impl Iterator<Item = (&str, bool)> {
+        self.profiles.values().filter_map(|profile| Some((profile.issuer.as_deref()?, profile.has_persistent_id)))
     }
 
     fn update_profile(&mut self, tenant: &TenantId, user: &UserId, patch: &ProfilePatch) -> Result<(), Rejection> {

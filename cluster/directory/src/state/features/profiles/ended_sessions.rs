@@ -73,7 +73,12 @@ mod tests {
         let mut log = Log::default();
         log.run(Command::SetClusterVersion { version: 5 });
         let issuer = "https://id.example.org".to_owned();
-        log.run(Command::Profile(ProfileCommand::SignIn { tenant: campus(), user: user("ada"), issuer }));
+        log.run(Command::Profile(ProfileCommand::SignIn {
+            tenant: campus(),
+            user: user("ada"),
+            issuer,
+            has_persistent_id: false,
+        }));
         let now = log.state.now().millis();
         let session = |id: u64| UserSession { id, expires_at: Timestamp::from_millis(now + id.cast_signed()) };
         for session in [2, 4, 5].map(session) {

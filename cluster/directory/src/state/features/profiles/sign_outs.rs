@@ -93,7 +93,12 @@ mod tests {
         for _ in 0..hours {
             log.index += HOUR - 1;
             let issuer = "https://id.example.org".to_owned();
-            log.run(Command::Profile(ProfileCommand::SignIn { tenant: campus(), user: user("ada"), issuer }));
+            log.run(Command::Profile(ProfileCommand::SignIn {
+                tenant: campus(),
+                user: user("ada"),
+                issuer,
+                has_persistent_id: false,
+            }));
         }
     }
 
