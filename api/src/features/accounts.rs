@@ -10,5 +10,6 @@ pub(crate) mod names;
 pub(crate) mod people;
 pub(crate) mod routes;
 pub(crate) mod sign_in;
+mod unlisted;
 pub(crate) mod users;
 pub(crate) mod view;

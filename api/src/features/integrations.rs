@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use plenary_directory::directory::Written;
 use plenary_directory::model::{
-    ApiKey, LinkGrant, MeetingId, ParticipantId, Recording, Right, Role, Timestamp, UserId, UserKind,
+    ApiKey, LinkGrant, MeetingId, NameSource, ParticipantId, Recording, Right, Role, Timestamp, UserId, UserKind,
 };
 use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection};
 use schemars::JsonSchema;
@@ -52,9 +52,8 @@ pub(crate) struct LinkRequest {
     /// The id by which the application knows them.
     pub(crate) id: String,
     pub(crate) name: String,
+    pub(crate) name_source: NameSource,
     pub(crate) role: Role,
-    /// The application does not vouch for the name.
-    pub(crate) is_guest: bool,
     pub(crate) skips_waiting_room: bool,
     /// Ignored unless it is the URL of a web page.
     pub(crate) return_url: Option<String>,
@@ -62,8 +61,8 @@ pub(crate) struct LinkRequest {
 }
 
 impl LinkRequest {
-    pub(crate) const fn new(id: String, name: String, role: Role) -> Self {
-        Self { id, name, role, is_guest: false, skips_waiting_room: true, return_url: None, lifetime: LINK_LIFETIME }
+    pub(crate) const fn new(id: String, name: String, name_source: NameSource, role: Role) -> Self {
+        Self { id, name, name_source, role, skips_waiting_room: true, return_url: None, lifetime: LINK_LIFETIME }
     }
 }
 
@@ -127,9 +126,11 @@ impl Integration {
             name: name.unwrap_or_default().chars().filter(|one| !one.is_control()).take(MAX_NAME_LENGTH).collect(),
             grant: LinkGrant {
                 role: request.role,
-                is_guest: request.is_guest,
+                is_guest: request.name_source == NameSource::Guest,
                 skips_waiting_room: request.skips_waiting_room,
             },
+            has_typed_name: request.name_source == NameSource::Typed
+                && app.directory().read_local().cluster_version() >= NameSource::TYPED_SINCE_VERSION,
         };
         let written = self.propose(app, meeting, Command::Integration(command)).await?;
         let Applied::Participants(linked) = written.applied else { return Err(Problem::internal()) };

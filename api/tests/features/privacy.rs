@@ -1,5 +1,8 @@
 //! The scope of erasing and exporting a person's data.
 
+mod linked;
+mod unlisted;
+
 use axum::http::StatusCode;
 use plenary_directory::directory::Directory as _;
 use serde_json::{Value, json};

@@ -44,6 +44,7 @@ pub use access::{Place, Principal, Standing};
 pub use archives::content::Content;
 use archives::deferred::Deferred;
 pub use archives::participation::Participation;
+pub use archives::people::ArchivedPerson;
 use archives::segments::Segment;
 use archives::segments::erasure::SegmentErasure;
 pub use archives::segments::is_archive_file;
@@ -67,6 +68,7 @@ pub use event_log::OUTBOX_CAP;
 use feature::{FeatureCommand, Growth, Hooks};
 pub use features::FeatureRejection;
 pub use features::accounts::appointments::{RoleReport, RoleSource};
+pub use features::accounts::identity::{LINKED_IDS_MAX, PersonIdentity};
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
 pub use features::accounts::maker_rights::{Demotion, SuspendedKey};
 pub use features::accounts::makers::Secret;
@@ -125,7 +127,6 @@ pub use features::policies::PolicyCommand;
 pub use features::policies::rejection::PolicyRejection;
 pub use features::polls::rejection::PollRejection;
 pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
-pub use features::privacy::erasure::PersonIdentity;
 pub use features::profiles::ended_sessions::UserSession;
 pub use features::profiles::sign_outs::SIGN_OUT_LIFETIME;
 pub use features::profiles::{ProfileCommand, ProfilePatch};
@@ -335,6 +336,10 @@ macro_rules! for_each_table {
             161 since 6: appointments: Table<(TenantId, UserId), crate::state::features::accounts::appointments::Appointment> => kept,
             /// The roles that applications had before their last API key was removed.
             162 since 6: key_roles: Table<(TenantId, UserId), String> => kept,
+            /// See [`State::linked_ids`]; at least two ids.
+            170 since 6: linked_ids: Table<(TenantId, UserId), Arc<[UserId]>> => kept,
+            /// The people of archives who are not in the user directory, by their list. A row goes with their last archive.
+            171 since 6: archived_names: Table<((TenantId, u32), UserId), crate::state::ArchivedPerson> => kept,
             /// The rows of these two tables are deleted when their meeting ends.
             180 since 4: streams: Table<MeetingId, Arc<crate::state::Stream>> => kept,
             181 since 4: stream_consents: Table<(MeetingId, ParticipantId), crate::state::features::streams::consents::StreamConsent> => kept,

@@ -19,6 +19,7 @@ mod lineage;
 mod livekit;
 mod mail;
 mod meetings;
+mod name_source;
 mod nodes;
 mod objects;
 mod participants;
@@ -66,6 +67,7 @@ pub use meetings::{
     ChatHistory, Features, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
     RecordingAccess, RecordingConfig, Recurrence, Room,
 };
+pub use name_source::NameSource;
 pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};
 pub use objects::{ObjectPlace, StorageQuota, StoredObject};
 pub use participants::{

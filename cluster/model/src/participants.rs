@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     LiveKitClient, MeetingId, NodeId, ParticipantId, Pseudonym, PublishedTrack, RoomId, SessionId, Source, Timestamp,
-    UserId, UserKind,
+    UserId,
 };
 
 /// How far a webinar's attendee has come on the way to the stage.
@@ -45,7 +45,7 @@ impl Role {
 pub struct LinkGrant {
     /// Hosts can change the participant's role. Their choice stays until a link has another role than this one.
     pub role: Role,
-    /// The application does not vouch for the name.
+    /// The application has sent them as a guest.
     pub is_guest: bool,
     pub skips_waiting_room: bool,
 }
@@ -97,6 +97,8 @@ pub struct Device {
     pub network: Option<Pseudonym>,
     /// Whether the token said that its user is a guest, although the user id does not show it.
     pub has_guest_user: bool,
+    /// Whether the name is [typed](crate::NameSource::Typed).
+    pub has_typed_name: bool,
 }
 
 impl Device {
@@ -308,17 +310,11 @@ impl Participant {
         self.user.as_ref().filter(|user| user.address().is_none())
     }
 
-    /// Whether they joined as a guest, so that neither the organisation nor an application vouches for their name.
+    /// The id under which this record is exported and erased. `None` for an anonymous guest.
     #[must_use]
-    pub fn is_unverified(&self) -> bool {
-        match self.user.as_ref().or(self.device.owner.as_ref()).map(UserId::kind) {
-            Some(UserKind::Guest | UserKind::Address(_)) => true,
-            Some(UserKind::Account | UserKind::External) => self.device.has_guest_user,
-            Some(UserKind::IntegrationUser) => self.link.map_or(self.device.has_guest_user, |link| link.is_guest),
-            Some(UserKind::ApplicationUser(_) | UserKind::Application | UserKind::Integration) => false,
-            // An invited address may belong to an account, and an erased person may have had one.
-            None => self.email.is_none() && !self.is_erased,
-        }
+    pub fn person(&self) -> Option<UserId> {
+        let owner = self.device.owner.as_ref().filter(|owner| owner.address().is_none());
+        self.account().or(owner).cloned().or_else(|| UserId::of_address(self.email.as_ref()?))
     }
 
     /// Their identity, if they have joined with a LiveKit access token.

@@ -34,6 +34,9 @@ pub enum UserKind<'i> {
 }
 
 impl UserId {
+    /// Begins the random identity of an application's user for whom it has sent none.
+    pub const ANONYMOUS_IDENTITY: &str = "anonymous-";
+
     #[must_use]
     pub fn kind(&self) -> UserKind<'_> {
         let id = self.as_str();
@@ -52,6 +55,23 @@ impl UserId {
             UserKind::Guest
         } else {
             UserKind::External
+        }
+    }
+
+    /// Whether the id was made up for one visit, so that anybody can cause any number of them.
+    #[must_use]
+    pub fn is_throwaway(&self) -> bool {
+        match self.kind() {
+            UserKind::Guest => true,
+            UserKind::IntegrationUser => {
+                self.integration_identity().is_some_and(|identity| identity.starts_with(Self::ANONYMOUS_IDENTITY))
+            }
+            UserKind::Account
+            | UserKind::Address(_)
+            | UserKind::ApplicationUser(_)
+            | UserKind::Application
+            | UserKind::Integration
+            | UserKind::External => false,
         }
     }
 

@@ -1860,6 +1860,8 @@ export interface PersonalData {
   files: ExportedSharedFile[];
   /** Absent if the person has never changed their name. */
   former_names?: string[];
+  /** The ids that were linked to this one. Absent if there are none. */
+  former_users?: UserData[];
   /** The meetings that the person has removed from their agenda. */
   hidden_meetings: string[];
   /** The invitations to create an account that the person has not accepted. */
@@ -2623,8 +2625,8 @@ export interface SignInFailure {
   message: string;
 }
 
-/** How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application. `none` means that their account was removed, while their data remains. */
-export type SignInMethod = 'password' | 'provider' | 'none';
+/** How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application. `none` means that their account was removed, while their data remains. Only a search finds a `guest`, and the user of an `application`, who comes with a join link or a LiveKit token. */
+export type SignInMethod = 'password' | 'provider' | 'none' | 'application' | 'guest';
 
 /** What the sign-in page can offer besides the password form. */
 export interface SignInMethods {
@@ -2834,11 +2836,17 @@ export interface TenantUsage {
 
 /** A user of the caller's tenant. */
 export interface TenantUser {
+  /** The `application` of the API keys whose user this is. */
+  application?: string;
   email: string | null;
   /** Present if an administrator or the LDAP server has disabled the user. */
   is_disabled?: boolean;
+  /** The other ids of the same person, which are exported and erased with this one. Absent if there are none. */
+  linked_user_ids?: string[];
   name: string;
   sign_in: SignInMethod;
+  /** Present if nobody is known to vouch for the name. */
+  unverified?: boolean;
   user_id: string;
   user_type: string | null;
 }
@@ -2986,6 +2994,22 @@ export interface User {
   profile_image: string;
   /** The user type, such as `admin`. */
   role: string;
+}
+
+/** The small records that belong to a user, and to no meeting. */
+export interface UserData {
+  account: Account | null;
+  calendar_feed: CalendarFeed;
+  /** Absent if the person has never changed their name. */
+  former_names?: string[];
+  /** The meetings that the person has removed from their agenda. */
+  hidden_meetings: string[];
+  /** Secondary addresses from the identity provider. Absent if there are none. */
+  other_emails?: string[];
+  person: User | null;
+  personal_room_code: string | null;
+  profile: Profile | null;
+  user_id: string;
 }
 
 /** The result of an import, or of its dry run. */

@@ -143,19 +143,24 @@ impl Named {
     /// An existing id names exactly that user, even if it looks like an address. `mailto:` always names an address.
     pub(crate) fn resolve(state: &State, tenant: &TenantId, text: &str) -> Option<Self> {
         let user = UserId::from_untrusted(text);
-        let exists = user.as_ref().is_some_and(|user| state.knows_user(tenant, user));
+        // An application's users have no row of their own, and their ids may end in an address.
+        let is_of_application =
+            |user: &UserId| user.integration_identity().or_else(|| user.application_identity()).is_some();
+        let is_known = |user: &UserId| state.knows_user(tenant, user) || !state.linked_ids(tenant, user).is_empty();
+        let exists = user.as_ref().is_some_and(|user| is_of_application(user) || is_known(user));
         address::read_one(text).filter(|_| !exists).map(Self::Address).or_else(|| user.map(Self::User))
     }
 }
 
-/// The argument of [`State::identity_of`] for a user id or an email address.
+/// The argument of [`State::whole_identity_of`] for a user id or an email address. Any of a person's ids names all of them.
 pub(crate) fn data_subject(state: &State, tenant: &TenantId, text: &str) -> Option<UserId> {
     match Named::resolve(state, tenant, text)? {
         Named::Address(mailbox) => UserId::of_address(&mailbox.address),
         Named::User(user) => {
             // If the id is an address that nobody else has, the emails and invitations to it are the user's too.
             let owners: BTreeSet<&UserId> = state.users_at(tenant, text).collect();
-            UserId::of_address(text).filter(|_| owners == BTreeSet::from([&user])).or(Some(user))
+            let by_address = UserId::of_address(text).filter(|_| owners == BTreeSet::from([&user]));
+            by_address.or_else(|| Some(state.current_id(tenant, &user).clone()))
         }
     }
 }

@@ -76,7 +76,8 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         Endpoint::get("/api/users", "List or search users", Access::Admin, users::list)
             .query(users::read_query)
             .description(
-                "Lists the accounts, and the people who have signed in through an identity provider, by name.",
+                "Lists the accounts, and the people who have signed in through an identity provider, by name. A \
+                 search also finds guests and the users of applications, while data about them is stored.",
             ),
         Endpoint::patch("/api/accounts/{user_id}", "Change the type of a user", Access::Admin, users::update)
             .body(users::read_change)

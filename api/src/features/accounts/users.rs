@@ -1,4 +1,5 @@
 //! The users of a tenant as administrators manage them: accounts, and people who sign in through an identity provider.
+//! A search also finds [everybody else](super::unlisted).
 
 use plenary_directory::model::{Account, Person, TenantId, UserId, UserKind, folded, words};
 use plenary_directory::state::{AccountCommand, AccountRejection, Command, State};
@@ -6,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::people;
+use super::unlisted::unlisted_people;
 use super::view::AccountView;
 use crate::app::App;
 use crate::http::body::JsonObject;
@@ -36,33 +38,67 @@ pub(crate) struct TenantUser {
     /// Present if an administrator or the LDAP server has disabled the user.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_disabled: bool,
+    /// Present if nobody is known to vouch for the name.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unverified: bool,
+    /// The `application` of the API keys whose user this is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    application: Option<String>,
+    /// The other ids of the same person, which are exported and erased with this one. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    linked_user_ids: Vec<UserId>,
 }
 
 /// How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application.
-/// `none` means that their account was removed, while their data remains.
+/// `none` means that their account was removed, while their data remains. Only a search finds a `guest`, and the user of an
+/// `application`, who comes with a join link or a LiveKit token.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum SignInMethod {
     Password,
     Provider,
     None,
+    Application,
+    Guest,
 }
 
 impl SignInMethod {
     pub(super) fn of(state: &State, tenant: &TenantId, user: &UserId) -> Self {
-        match state.account(tenant, user) {
-            Some(_) => Self::Password,
-            None if user.kind() == UserKind::Account => Self::None,
-            None => Self::Provider,
+        match user.kind() {
+            _ if state.account(tenant, user).is_some() => Self::Password,
+            UserKind::Account => Self::None,
+            _ if state.person(tenant, user).is_some() => Self::Provider,
+            UserKind::ApplicationUser(_)
+            | UserKind::Application
+            | UserKind::Integration
+            | UserKind::IntegrationUser => Self::Application,
+            UserKind::Guest | UserKind::Address(_) | UserKind::External => Self::Guest,
         }
     }
 }
 
 impl TenantUser {
-    fn matches(&self, wanted: &[String]) -> bool {
+    fn new(state: &State, tenant: &TenantId, id: &UserId, name: &str) -> Self {
+        Self {
+            user_id: id.clone(),
+            name: name.to_owned(),
+            email: id.address().map(str::to_owned),
+            user_type: None,
+            sign_in: SignInMethod::of(state, tenant, id),
+            is_disabled: state.is_disabled(tenant, id),
+            unverified: false,
+            application: id.integration_name().map(str::to_owned),
+            linked_user_ids: state.linked_ids(tenant, id).iter().filter(|other| *other != id).cloned().collect(),
+        }
+    }
+
+    /// `wanted` are the words of `text`. An id must be given in full, or as its application knows it.
+    fn matches(&self, text: &str, wanted: &[String]) -> bool {
+        let prefix = self.user_id.as_str().strip_suffix(text);
         let texts = [Some(&self.name), self.email.as_ref(), self.user_type.as_ref()];
         let own: Vec<String> = texts.into_iter().flatten().flat_map(|text| words(text)).collect();
-        wanted.iter().all(|wanted| own.iter().any(|word| word.starts_with(wanted)))
+        prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with(':'))
+            || wanted.iter().all(|wanted| own.iter().any(|word| word.starts_with(wanted)))
     }
 }
 
@@ -73,10 +109,17 @@ pub(crate) async fn list(
     consistency: Consistency,
     query: Parameters,
 ) -> Result<Paged<TenantUsers>, Problem> {
-    let (wanted, page) = parameters(query, |fields| Some(read_query(fields)))?;
-    let (state, tenant) = (consistency.state(&app).await?, admin.tenant.clone());
+    let (text, page) = parameters(query, |fields| Some(read_query(fields)))?;
+    let (state, tenant, shared) = (consistency.state(&app).await?, admin.tenant.clone(), app.clone());
     let find = move || {
-        let matching = users_of(&state, &tenant).filter(|one| wanted.is_empty() || one.matches(&wanted));
+        let wanted = words(&text);
+        let unlisted = (!wanted.is_empty()).then(|| unlisted_people(&shared, &state, &tenant, &text));
+        let unlisted = unlisted.into_iter().flatten().map(|(id, one)| TenantUser {
+            unverified: one.is_unverified,
+            ..TenantUser::new(&state, &tenant, &id, &one.name)
+        });
+        let matching =
+            users_of(&state, &tenant).chain(unlisted).filter(|one| wanted.is_empty() || one.matches(&text, &wanted));
         let mut users: Vec<TenantUser> = matching.collect();
         users.sort_by_cached_key(|one| (folded(&one.name), one.user_id.clone()));
         // The cursor is the number of users on the previous pages.
@@ -89,17 +132,17 @@ pub(crate) async fn list(
 }
 
 fn users_of(state: &State, tenant: &TenantId) -> impl Iterator<Item = TenantUser> {
-    let accounts = state.accounts(tenant).map(|account| {
-        let Account { id, name, email, user_type, .. } = account.clone();
-        let is_disabled = state.is_disabled(tenant, &id);
-        TenantUser { user_id: id, name, email: Some(email), user_type, sign_in: SignInMethod::Password, is_disabled }
+    let accounts = state.accounts(tenant).map(|Account { id, name, email, user_type, .. }| TenantUser {
+        email: Some(email.clone()),
+        user_type: user_type.clone(),
+        ..TenantUser::new(state, tenant, id, name)
     });
-    let others = state.people(tenant).filter_map(|person| {
-        let sign_in = SignInMethod::of(state, tenant, &person.id);
-        let Person { id, name, email, user_type, .. } = (sign_in != SignInMethod::Password).then(|| person.clone())?;
-        Some(TenantUser { is_disabled: state.is_disabled(tenant, &id), user_id: id, name, email, user_type, sign_in })
-    });
-    accounts.chain(others)
+    let others = state.people(tenant).filter(|person| state.account(tenant, &person.id).is_none());
+    accounts.chain(others.map(|Person { id, name, email, user_type, .. }| TenantUser {
+        email: email.clone(),
+        user_type: user_type.clone(),
+        ..TenantUser::new(state, tenant, id, name)
+    }))
 }
 
 /// `PATCH /api/accounts/:user_id`.
@@ -112,7 +155,7 @@ pub(crate) async fn update(
     let user: UserId = id.parse().map_err(|_| Problem::from(AccountRejection::NotFound))?;
     let UserChange { user_type } = body.read_update(read_change)?;
     let (before, tenant) = (app.directory().read_local(), &admin.tenant);
-    if before.person(tenant, &user).is_some() && SignInMethod::of(&before, tenant, &user) == SignInMethod::Provider {
+    if SignInMethod::of(&before, tenant, &user) == SignInMethod::Provider {
         let message = "this user has no account here, and gets their type from a claim of their token: change it at \
                        the identity provider";
         return Err(Problem::new(Code::AccountNotFound, message));
@@ -123,9 +166,10 @@ pub(crate) async fn update(
     Ok(ApiResponse::new(written.revision, account.ok_or(AccountRejection::NotFound)?).with_message("Account updated"))
 }
 
-pub(crate) fn read_query(fields: &mut Fields<'_>) -> (Vec<String>, Page<usize>) {
-    fields.about("q", "Words or word prefixes of the name, address or user type. Ignores case and accents.");
-    (words(&fields.text("q", 0..=300).unwrap_or_default()), Page::read(fields, 50))
+pub(crate) fn read_query(fields: &mut Fields<'_>) -> (String, Page<usize>) {
+    fields.about("q", "Words or word prefixes of the name, address or user type, ignoring case and accents. Or a user id, also as its application \
+ knows it.");
+    (fields.text("q", 0..=300).unwrap_or_default(), Page::read(fields, 50))
 }
 
 /// The request body of a change to an account.

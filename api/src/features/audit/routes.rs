@@ -60,7 +60,7 @@ async fn list(
 fn find(app: &App, state: &State, tenant: &TenantId, filter: &Filter) -> Paged<Vec<ListedAuditEntry>> {
     let user = filter.user.as_ref().and_then(|text| people::data_subject(state, tenant, text));
     let subjects: Option<Vec<SubjectId>> =
-        user.as_ref().map(|of| state.subjects_of(&state.identity_of(tenant, of)).collect());
+        user.as_ref().map(|of| state.subjects_of(&state.whole_identity_of(tenant, of)).collect());
     let wanted = AuditFilter {
         tenant,
         before: filter.before,
@@ -85,7 +85,7 @@ impl Filter {
         fields.about("cursor", "The `next_cursor` of the previous page.");
         fields.about("limit", "The maximum number of entries.");
         fields.about("meeting_id", "Only entries about this meeting.");
-        fields.about("user_id", "Only entries of this user.");
+        fields.about("user_id", "Only entries of this user, under any of their linked ids.");
         fields.about("action", "Only actions with this prefix, such as `meeting.` or `account.remove`.");
         fields.about("from", "Only entries from this time on. A date means 00:00 UTC.");
         fields.about("to", "Only entries before this time. A date includes that day (UTC).");

@@ -1,6 +1,6 @@
 //! The errors for rejected handovers.
 
-use plenary_directory::state::HandoverRejection;
+use plenary_directory::state::{HandoverRejection, LINKED_IDS_MAX};
 
 use crate::http::problem::{Code, Problem};
 
@@ -19,6 +19,10 @@ impl From<HandoverRejection> for Problem {
             HandoverRejection::Pending => Self::new(
                 Code::Conflict,
                 "archived meetings are still being handed to this user: try again in a few minutes",
+            ),
+            HandoverRejection::TooManyIds => Self::new(
+                Code::Conflict,
+                format!("one person can have at most {LINKED_IDS_MAX} ids: hand over the meetings instead"),
             ),
         }
     }

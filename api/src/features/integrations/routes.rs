@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{ParticipantId, Role, Timestamp};
+use plenary_directory::model::{NameSource, ParticipantId, Role, Timestamp};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -109,5 +109,5 @@ fn read_link(fields: &mut Fields<'_>) -> Option<LinkRequest> {
     }
     let (id, name) = (fields.require("user_id", id), fields.require("name", name));
     let lifetime = seconds.map_or(LINK_LIFETIME, Duration::from_secs);
-    Some(LinkRequest { return_url: url, lifetime, ..LinkRequest::new(id?, name?, role) })
+    Some(LinkRequest { return_url: url, lifetime, ..LinkRequest::new(id?, name?, NameSource::Application, role) })
 }

@@ -8,8 +8,8 @@ pub(super) use self::admission::check_second_device;
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
 use futures_util::future::OptionFuture;
 use plenary_directory::model::{
-    ConsentSource, Device, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus,
-    Permission, Role, Timestamp, UserKind,
+    ConsentSource, Device, KeyId, Meeting, MeetingId, MeetingStatus, NameSource, Participant, ParticipantId,
+    ParticipantStatus, Permission, Role, Timestamp, UserKind,
 };
 use plenary_directory::state::{Applied, Command, State};
 use uuid::Uuid;
@@ -97,12 +97,26 @@ pub(super) fn account_name(state: &State, meeting: &Meeting, user: &User) -> Opt
     if user.id.integration_identity().is_some() {
         return Some(name_of(user));
     }
-    if !meeting.denied.contains(&Permission::Rename) || state.cluster_version() < 5 || user.is_guest() {
-        return None;
+    let user = is_name_locked(state, meeting, user).then(|| people::with_known_name(state, user.clone()))?;
+    user.name.is_some().then(|| name_of(&user))
+}
+
+fn is_name_locked(state: &State, meeting: &Meeting, user: &User) -> bool {
+    let role = || user.standing(state, meeting).role().unwrap_or(Role::Attendee);
+    meeting.denied.contains(&Permission::Rename)
+        && state.cluster_version() >= 5
+        && !user.is_guest()
+        && !meeting.permits(role(), Permission::Rename)
+}
+
+/// Whether a user has typed their name, although the others can expect one that somebody vouches for.
+fn has_typed_name(state: &State, meeting: &Meeting, user: &User) -> bool {
+    let own = || state.participant_of(meeting.id, &user.id).filter(|own| own.device.has_typed_name);
+    if user.id.integration_identity().is_some() {
+        return own().is_some();
     }
-    let role = user.standing(state, meeting).role().unwrap_or(Role::Attendee);
-    let user = people::with_known_name(state, user.clone());
-    (user.name.is_some() && !meeting.permits(role, Permission::Rename)).then(|| name_of(&user))
+    let is_nameless = || people::with_known_name(state, user.clone()).name.is_none();
+    is_name_locked(state, meeting, user) && (is_nameless() || own().is_some_and(|own| meeting.keeps_name_of(own)))
 }
 
 impl RoomToken {
@@ -330,6 +344,8 @@ impl JoinRequest {
                     user.is_guest()
                         && matches!(user.id.kind(), UserKind::Account | UserKind::External | UserKind::IntegrationUser)
                 }),
+            has_typed_name: state.cluster_version() >= NameSource::TYPED_SINCE_VERSION
+                && user.zip(state.meeting(id)).is_some_and(|(user, meeting)| has_typed_name(&state, meeting, user)),
             ..self.device.clone()
         }
     }

@@ -19,7 +19,7 @@ use uuid::Uuid;
 
 use super::view::{
     Exported, ExportedCaption, ExportedConsent, ExportedDrawing, ExportedReactions, ExportedVisit, ExportedVote,
-    Participation, PersonalData, UserData,
+    Participation, PersonalData, UserRecords,
 };
 use crate::app::App;
 use crate::features::accounts::view::{ApiKeyView, InvitationView};
@@ -110,7 +110,8 @@ pub(crate) enum Recipient {
 /// An export in progress.
 struct Export {
     app: App,
-    user: UserId,
+    /// All user ids of the person.
+    ids: Vec<UserId>,
     recipient: Recipient,
     /// One snapshot of the state, so that all chunks about resident meetings come from the same revision.
     state: Arc<State>,
@@ -134,8 +135,9 @@ pub(crate) async fn export(
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let (revision, owner) = (state.revision(), tenant.to_string());
     let (app, items, text) = (app.clone(), VecDeque::new(), Vec::new());
-    let export = Export { app, user, recipient, state, loaded: None, items, end: None, text, is_first: true };
-    let export = export.plan(&owner, tenant).await?;
+    let export =
+        Export { app, ids: Vec::new(), recipient, state, loaded: None, items, end: None, text, is_first: true };
+    let export = export.plan(&owner, tenant, user).await?;
     let chunks = try_unfold((export, owner), |(mut export, owner)| async move {
         if let Some(meeting) = export.missing_meeting() {
             export.load(meeting).await?;
@@ -152,24 +154,25 @@ fn has_archives(state: &State, meeting: MeetingId) -> bool {
 }
 
 /// Whether a file is a page of a user's own deck.
-fn is_slide_of(state: &State, file: &File, user: &UserId) -> bool {
+fn is_slide_of(state: &State, file: &File, ids: &[UserId]) -> bool {
     let slides = file.whiteboard.and_then(|id| state.whiteboard(file.meeting, id)?.slides.as_deref());
-    slides.is_some_and(|slides| slides.owner.as_ref() == Some(user))
+    slides.is_some_and(|slides| slides.owner.as_ref().is_some_and(|owner| ids.contains(owner)))
 }
 
 /// Finds the slides that a user has added to a meeting without having joined it.
-fn unjoined_slides(state: &State, meeting: MeetingId, user: &UserId) -> Option<(Kind, MeetingId, ParticipantId)> {
-    let has_any = state.files(meeting).any(|file| file.participant == UNJOINED && is_slide_of(state, file, user));
+fn unjoined_slides(state: &State, meeting: MeetingId, ids: &[UserId]) -> Option<(Kind, MeetingId, ParticipantId)> {
+    let has_any = state.files(meeting).any(|file| file.participant == UNJOINED && is_slide_of(state, file, ids));
     has_any.then_some((Kind::Files, meeting, UNJOINED))
 }
 
 impl Export {
     /// Finds the person's data. This reads each of their archives, so an unreadable one fails the request before the
     /// response begins.
-    async fn plan(mut self, owner: &str, tenant: TenantId) -> Result<Self, Problem> {
-        let (app, state, user) = (self.app.clone(), Arc::clone(&self.state), self.user.clone());
+    async fn plan(mut self, owner: &str, tenant: TenantId, user: UserId) -> Result<Self, Problem> {
+        let (app, state) = (self.app.clone(), Arc::clone(&self.state));
         let in_memory = move || {
-            let identity = state.identity_of(&tenant, &user);
+            let identity = state.whole_identity_of(&tenant, &user);
+            let ids: Vec<UserId> = identity.users().collect();
             let kinds = |one: &Participant| {
                 let (meeting, id) = (one.meeting, one.id);
                 Kind::of(&state, one).map(move |kind| (kind, meeting, id))
@@ -178,12 +181,13 @@ impl Export {
             let mut found: Found = resident.flat_map(kinds).collect();
             let mut meetings = state.meetings_naming_person(&identity);
             meetings.extend(state.participants_of(&identity).map(|one| one.meeting));
-            found.extend(meetings.into_iter().filter_map(|meeting| unjoined_slides(&state, meeting, &user)));
+            found.extend(meetings.into_iter().filter_map(|meeting| unjoined_slides(&state, meeting, &ids)));
             let series = state.participants_of(&identity).map(|one| one.meeting).filter(|id| has_archives(&state, *id));
             let archives: BTreeSet<MeetingId> = state.archives_of(&identity).chain(series).collect();
             (identity, found, archives)
         };
         let (mut identity, mut found, archives) = app.exports.run_for(owner.to_owned(), in_memory).await?;
+        self.ids = identity.users().collect();
         for meeting in archives {
             self.load(meeting).await?;
             let search = move || {
@@ -201,7 +205,7 @@ impl Export {
         let state = self.state_for(meeting);
         let records: Vec<Participant> =
             state.participants_of(identity).filter(|one| one.meeting == meeting).cloned().collect();
-        found.extend(unjoined_slides(&state, meeting, &self.user));
+        found.extend(unjoined_slides(&state, meeting, &self.ids));
         *identity = state.with_entered_addresses(identity.clone(), &records);
         for (kind, id) in records.iter().flat_map(|one| Kind::of(&state, one).map(|kind| (kind, one.id))) {
             self.write_data(kind, meeting, id);
@@ -210,10 +214,10 @@ impl Export {
     }
 
     fn with_items(mut self, identity: &PersonIdentity, found: &Found) -> Self {
-        let (state, items, tenant, user) = (&self.state, &mut self.items, identity.tenant(), identity.user());
+        let (state, items, tenant) = (&self.state, &mut self.items, identity.tenant());
         let subjects: Vec<SubjectId> = state.subjects_of(identity).collect();
-        let theirs = state.meetings_of(tenant, &[user.as_str()], None).filter(|meeting| meeting.creator == *user);
-        let created: Vec<Item> = theirs.map(|meeting| Item::Meeting(meeting.id)).collect();
+        let created: BTreeSet<MeetingId> =
+            identity.ids().flat_map(|id| state.meetings_created_by(tenant, id)).collect();
         let list = |name, wanted: Kind| {
             let of_kind = found.iter().filter(move |(kind, ..)| *kind == wanted);
             once(Item::List(name)).chain(of_kind.map(|(kind, meeting, id)| Item::Of(*kind, *meeting, *id)))
@@ -232,11 +236,11 @@ impl Export {
         let invitations = identity.addresses().flat_map(|address| state.invitations_to(tenant, address));
         items.extend(invitations.map(|one| Item::Invitation(one.id)));
         items.push_back(Item::List("keys"));
-        items.extend(state.keys_of(tenant, user).map(|key| Item::Key(key.id)));
+        items.extend(identity.ids().flat_map(|id| state.keys_of(tenant, id)).map(|key| Item::Key(key.id)));
         items.push_back(Item::List("mails"));
         items.extend(state.mails_of(identity).map(|mail| Item::Mail(mail.id)));
         items.push_back(Item::List("meetings_created"));
-        items.extend(created.into_iter().rev());
+        items.extend(created.into_iter().map(Item::Meeting));
         items.extend(list("message_reactions", Kind::MessageReactions));
         items.extend(list("messages", Kind::Messages));
         items.extend(list("participations", Kind::Participation));
@@ -244,7 +248,7 @@ impl Export {
         items.extend(list("questions", Kind::Questions));
         items.extend(list("votes", Kind::Votes));
 
-        let own = json!(UserData::new(&self.app, state, tenant, user));
+        let own = json!(UserRecords::new(&self.app, state, identity));
         self.text = format!(r#"{{"data":{own}"#).into_bytes();
         // Reopen the object, because the lists follow its fields.
         self.text.pop();
@@ -359,9 +363,9 @@ impl Export {
                 }
             }
             Kind::Files => {
-                let user = self.user.clone();
+                let ids = self.ids.clone();
                 let uploaded = state.files(meeting).filter(|file| file.participant == id);
-                let theirs = uploaded.filter(|file| id != UNJOINED || is_slide_of(&state, file, &user));
+                let theirs = uploaded.filter(|file| id != UNJOINED || is_slide_of(&state, file, &ids));
                 for file in
                     theirs.filter(|file| is_own || file.slide.is_some() || state.is_file_visible_to(file, None, true))
                 {

@@ -23,7 +23,8 @@ use crate::http::revision::Consistency;
 
 const DELETE_DATA_DESCRIPTION: &str = "This can't be undone. Participation records are kept without the person's \
     name. Their chat messages are deleted, and so are meetings that only they could have started. Their open sessions \
-    are closed, and they are signed out. If no user has `user_id` as their id, it can be an email address. Tokens \
+    are closed, and they are signed out. If no user has `user_id` as their id, it can be an email address. All \
+    ids that were linked to it are erased too. Tokens \
     of other issuers remain valid: a person who comes back with one is a new user, unless they were disabled. The \
     last administrator can't be erased.";
 
@@ -43,7 +44,8 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         ),
         Endpoint::get("/api/me/export", "Export my data", Access::User, export_mine),
         Endpoint::delete("/api/me", "Delete my data", Access::User, forget_me).description(DELETE_DATA_DESCRIPTION),
-        Endpoint::get("/api/people/{user_id}/export", "Export a person's data", Access::Admin, export_theirs),
+        Endpoint::get("/api/people/{user_id}/export", "Export a person's data", Access::Admin, export_theirs)
+            .description("Covers all ids that were linked to `user_id`. Fails with 404 if nothing is stored about it."),
         Endpoint::delete("/api/people/{user_id}", "Delete a person's data", Access::Admin, forget_them)
             .query(read_is_id)
             .description(DELETE_DATA_DESCRIPTION),
@@ -69,6 +71,15 @@ async fn export_theirs(
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let state = consistency.state(&app).await?;
     let user = data_subject(&state, &admin.tenant, &user)?;
+    let identity = state.whole_identity_of(&admin.tenant, &user);
+    let owns_something = |id| {
+        state.meetings_created_by(&admin.tenant, id).next().is_some()
+            || state.keys_of(&admin.tenant, id).next().is_some()
+    };
+    // An empty export would pass for proof that nothing is stored about the person.
+    if !state.has_data_of(&identity) && !identity.ids().any(owns_something) {
+        return Err(Rejection::PersonNotFound.into());
+    }
     let recipient = if user == admin.id { Recipient::ThePerson } else { Recipient::Administrator };
     export(&app, state, admin.tenant.clone(), user, recipient).await
 }
@@ -116,14 +127,13 @@ fn read_is_id(fields: &mut Fields<'_>) -> bool {
 async fn forget(app: &App, requester: &SignedInUser, user: UserId) -> Result<ApiResponse<Erasure>, Problem> {
     let alias = UserId::of_erased(Uuid::new_v4());
     let before = app.directory().read_linearizable().await?;
-    let identity = before.identity_of(&requester.tenant, &user);
-    let known = identity.user().clone();
+    let identity = before.whole_identity_of(&requester.tenant, &user);
     let ids = identity.users().filter(|_| before.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION);
     let pseudonyms = ids.map(|id| app.pseudonyms.of_user(&requester.tenant, &id)).collect();
     let command = Command::ForgetPerson { tenant: requester.tenant.clone(), user, alias, pseudonyms };
     let written = app.propose(requester.audit_context(), None, command).await?;
     let state = app.directory().read_local();
-    let revoked = Revocations::between(&before, &state, &requester.tenant, &known);
+    let revoked = Revocations::of_all(&before, &state, &requester.tenant, identity.ids());
     let data = Erasure { revoked, forgotten_at: state.now(), revision: written.revision };
     Ok(ApiResponse::new(written.revision, data)
         .with_message("Data deleted. All nodes remove it from disk within minutes"))

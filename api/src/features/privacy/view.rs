@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use plenary_directory::model::{
     MeetingId, MessageId, Participant, PollId, RecordingId, RoomId, TenantId, Timestamp, UserId, WhiteboardId,
 };
-use plenary_directory::state::State;
+use plenary_directory::state::{PersonIdentity, State};
 use plenary_protocol::QuestionInfo;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -80,7 +80,7 @@ pub(crate) struct ExpiringRecording {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct PersonalData {
     #[serde(flatten)]
-    own: UserData,
+    own: UserRecords,
     /// The person's entries in the audit trail.
     actions: Vec<AuditEntryView>,
     /// The person's times and activity in each occurrence that has ended.
@@ -106,9 +106,26 @@ pub(crate) struct PersonalData {
     votes: Vec<ExportedVote>,
 }
 
+/// The records of each of a person's ids.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(super) struct UserRecords {
+    #[serde(flatten)]
+    current: UserData,
+    /// The ids that were linked to this one. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_users: Vec<UserData>,
+}
+
+impl UserRecords {
+    pub(super) fn new(app: &App, state: &State, identity: &PersonIdentity) -> Self {
+        let data = |id| UserData::new(app, state, identity.tenant(), id);
+        Self { current: data(identity.user()), former_users: identity.ids().skip(1).map(data).collect() }
+    }
+}
+
 /// The small records that belong to a user, and to no meeting.
 #[derive(Debug, Serialize, JsonSchema)]
-pub(super) struct UserData {
+struct UserData {
     account: Option<AccountView>,
     calendar_feed: CalendarFeedView,
     /// The meetings that the person has removed from their agenda.
@@ -126,7 +143,7 @@ pub(super) struct UserData {
 }
 
 impl UserData {
-    pub(super) fn new(app: &App, state: &State, tenant: &TenantId, user: &UserId) -> Self {
+    fn new(app: &App, state: &State, tenant: &TenantId, user: &UserId) -> Self {
         Self {
             account: state.account(tenant, user).map(AccountView::new),
             calendar_feed: CalendarFeedView::new(state, tenant, user),

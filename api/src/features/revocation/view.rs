@@ -1,5 +1,7 @@
 //! The JSON representation of what was revoked.
 
+use std::collections::BTreeSet;
+
 use plenary_directory::model::{MeetingId, RecordingId, TenantId, UserId};
 use plenary_directory::state::{DisabledBy, Secret, State};
 use schemars::JsonSchema;
@@ -35,8 +37,21 @@ struct WithdrawnShare {
 impl Revocations {
     /// Compares the states before and after a user's access has ended.
     pub(crate) fn between(before: &State, after: &State, tenant: &TenantId, user: &UserId) -> Self {
-        let (mut all, mut secrets) = (Self::default(), before.issued_by(tenant, user, &[]));
-        secrets.extend(before.keys_of(tenant, user).map(|key| Secret::ApiKey(key.id)));
+        Self::of_all(before, after, tenant, [user])
+    }
+
+    /// Like [`Self::between`], for all ids of one person.
+    pub(crate) fn of_all<'u>(
+        before: &State,
+        after: &State,
+        tenant: &TenantId,
+        ids: impl IntoIterator<Item = &'u UserId>,
+    ) -> Self {
+        let (mut all, mut secrets) = (Self::default(), BTreeSet::new());
+        for user in ids {
+            secrets.extend(before.issued_by(tenant, user, &[]));
+            secrets.extend(before.keys_of(tenant, user).map(|key| Secret::ApiKey(key.id)));
+        }
         for secret in secrets {
             match secret {
                 Secret::ApiKey(id) => all.revoked_keys.extend(before.key(id).xor(after.key(id)).map(ApiKeyView::new)),

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use axum::http::header::LOCATION;
 use axum::response::{IntoResponse, Response};
-use plenary_directory::model::{Platform, Role};
+use plenary_directory::model::{NameSource, Platform, Role, UserId};
 use plenary_directory::state::{GuestPolicy, RoomSettings};
 use uuid::Uuid;
 
@@ -16,7 +16,7 @@ use crate::features::integrations::LinkRequest;
 use crate::http::problem::Problem;
 
 /// Begins the random ids of people for whom the platform has sent none.
-pub(super) const ANONYMOUS: &str = "anonymous-";
+pub(super) const ANONYMOUS: &str = UserId::ANONYMOUS_IDENTITY;
 
 /// Begins the random ids that Greenlight sends since version 3.4 for visitors who have only typed a name.
 const GREENLIGHT_VISITOR: &str = "gl-guest-";
@@ -58,12 +58,8 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     };
     let id = user.map_or_else(|| format!("{ANONYMOUS}{}", Uuid::new_v4().simple()), str::to_owned);
     let return_url = call.return_url().or_else(|| settings.return_url.clone());
-    Ok(LinkRequest {
-        is_guest: guest.is_some() && !is_exempt,
-        skips_waiting_room,
-        return_url,
-        ..LinkRequest::new(id, name, role)
-    })
+    let source = if guest.is_some() && !is_exempt { NameSource::Guest } else { NameSource::Application };
+    Ok(LinkRequest { skips_waiting_room, return_url, ..LinkRequest::new(id, name, source, role) })
 }
 
 /// Canvas sends only `password`, and Greenlight only `role`.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::model::{
-    Recording, RecordingAccess, RecordingId, RecordingStatus, Role, TenantId, Timestamp, UserId,
+    NameSource, Recording, RecordingAccess, RecordingId, RecordingStatus, Role, TenantId, Timestamp, UserId,
 };
 use plenary_directory::state::{Command, RecordingRejection, ShareCommand, State};
 use serde::Serialize;
@@ -145,6 +145,7 @@ pub(super) async fn join(
     Visitor { launch, integration, state, .. }: Visitor,
     body: JsonObject,
 ) -> Result<ApiResponse<Joined>, Problem> {
+    let source = if launch.name.is_some() { NameSource::Application } else { NameSource::Typed };
     let name = body.read(|fields| {
         let typed = fields.text("name", 1..=MAX_NAME_LENGTH);
         fields.require("name", launch.name.or(typed))
@@ -156,8 +157,10 @@ pub(super) async fn join(
         let not_started = || Problem::new(Code::MeetingNotLive, "the meeting has not started: wait for an instructor");
         (rooms::running(&state, &integration, &launch.room).ok_or_else(not_started)?, Role::Attendee)
     };
-    let request =
-        LinkRequest { return_url: Some(site.link(&app, ROOM_PAGE)), ..LinkRequest::new(launch.user, name, role) };
+    let request = LinkRequest {
+        return_url: Some(site.link(&app, ROOM_PAGE)),
+        ..LinkRequest::new(launch.user, name, source, role)
+    };
     Ok(ApiResponse::without_revision(Joined { url: integration.link(&app, &site, meeting, request).await?.url }))
 }
 

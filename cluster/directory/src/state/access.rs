@@ -135,8 +135,7 @@ impl<'s> Standing<'s> {
         record: &'s Participant,
         email: Option<&'s str>,
     ) -> Self {
-        let who =
-            Principal { tenant: &meeting.tenant, user: record.user.as_ref(), email, is_guest: record.is_unverified() };
+        let who = Principal { tenant: &meeting.tenant, user: record.user.as_ref(), email, is_guest: record.is_guest() };
         Self::new(state, meeting, who, Some(record))
     }
 

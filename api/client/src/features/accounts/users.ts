@@ -6,7 +6,10 @@ import type { TenantUsers } from '../../rest/generated';
 export class Users {
   constructor(private readonly api: Api) {}
 
-  /** Lists the users whose name, address or type has words that begin like those of `search`, by name. */
+  /**
+   * Lists the users whose name, address or type has words that begin like those of `search`, by name. A search also
+   * finds user ids, guests and the users of applications.
+   */
   async list(search = '', cursor = ''): Promise<TenantUsers & { next_cursor?: string }> {
     const path = `api/users?q=${encodeURIComponent(search)}&cursor=${encodeURIComponent(cursor)}` as const;
     return this.api.request('GET', path);

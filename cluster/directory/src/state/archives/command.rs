@@ -108,6 +108,7 @@ impl State {
         };
         let mut people = self.people_of(&meeting);
         self.keep_participation(&meeting, &people);
+        self.keep_archived_names(&meeting);
         let more = people.split_off(people.len().min(INLINE_PEOPLE));
         let mut record = encode(&*meeting);
         record.shrink_to_fit();
@@ -163,6 +164,7 @@ impl State {
         for list in self.lists_of(id, &archive) {
             self.index.archived.remove(list, id);
         }
+        self.release_archived_names(id, &archive);
         self.archived_people.remove_meeting(id);
         self.archived_witnesses.remove_meeting(id);
         self.archived_visitors.remove_meeting(id);

@@ -70,7 +70,7 @@ impl State {
     fn involves(&self, meeting: &Meeting, identity: &PersonIdentity) -> bool {
         let is_invited = || meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
         let has_record = || identity.search_names().any(|name| self.has_trace_of(meeting, &name));
-        meeting.tenant == *identity.tenant() && (meeting.creator == *identity.user() || is_invited() || has_record())
+        meeting.tenant == *identity.tenant() && (identity.has_id(&meeting.creator) || is_invited() || has_record())
     }
 
     /// The work that was deferred after an archive was sealed, oldest first. It may be about people in other meetings.

@@ -5,6 +5,9 @@
 //! ```
 //!
 //! The entries are stored, so these functions must never change.
+//!
+//! Hashes can't be searched by name. People who are not in the user directory therefore also have one [`ArchivedPerson`]
+//! for all their archives.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -13,9 +16,10 @@ use sha2::{Digest, Sha256};
 
 use super::Archive;
 use super::participation::is_host;
+use crate::format::struct_layout;
 use crate::model::{Meeting, MeetingId, Participant, ParticipantStatus, TenantId, UserId};
-use crate::state::State;
 use crate::state::features::privacy::erasure::is_client_without_owner;
+use crate::state::{PersonIdentity, State};
 
 /// The number of entries in the [`Archive`] row. Further entries have their own rows, since the size of a row is limited.
 pub(super) const INLINE_PEOPLE: usize = if cfg!(test) { 2 } else { 100 };
@@ -34,6 +38,27 @@ const TRACE: u64 = 6;
 
 /// The relation of a second entry for the user id or address of an assigned host or co-host.
 const HOST: u64 = 7;
+
+/// The first cluster version that stores an [`ArchivedPerson`].
+const NAMES_SINCE_VERSION: u8 = 6;
+
+/// How a person appeared in the last of their meetings that was archived.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ArchivedPerson {
+    pub name: String,
+    pub is_unverified: bool,
+}
+
+struct_layout!(ArchivedPerson { name, is_unverified });
+
+/// The text that a [person's](Participant::person) entries are made of.
+fn entry_name(person: &UserId) -> &str {
+    person.address().unwrap_or_else(|| person.as_str())
+}
+
+fn key_of(tenant: &TenantId, person: UserId) -> ((TenantId, u32), UserId) {
+    ((tenant.clone(), list_of_name(tenant, entry_name(&person))), person)
+}
 
 /// What a participant record means for access to the meeting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -153,6 +178,50 @@ impl State {
         entries.into_iter().collect()
     }
 
+    /// The people of a tenant's archives who were not in the user directory, except those with a throwaway id.
+    pub fn archived_names(&self, tenant: &TenantId) -> impl Iterator<Item = (&UserId, &ArchivedPerson)> {
+        self.archived_names.prefixed(tenant, None).map(|((_, id), person)| (id, person))
+    }
+
+    /// Keeps the names of a meeting that is being archived.
+    pub(super) fn keep_archived_names(&mut self, meeting: &Meeting) {
+        if self.cluster_version() < NAMES_SINCE_VERSION {
+            return;
+        }
+        let named = self.participants(meeting.id).filter_map(|one| {
+            let id = one.person().filter(|id| !id.is_throwaway() && !self.is_in_directory(&meeting.tenant, id))?;
+            let person = ArchivedPerson { name: one.name.clone(), is_unverified: one.is_unverified() };
+            Some((one.user.is_some(), key_of(&meeting.tenant, id), person))
+        });
+        for (is_own, key, person) in named.collect::<Vec<_>>() {
+            // An encoder or an invitation may have any name.
+            if is_own || !self.archived_names.contains_key(&key) {
+                self.archived_names.insert(key, person);
+            }
+        }
+    }
+
+    /// Deletes the names that no archive needs any more, after this one has left the lists.
+    pub(super) fn release_archived_names(&mut self, id: MeetingId, archive: &Archive) {
+        let tenant = archive.meeting().tenant;
+        let is_needed = |list: u32, person: &UserId| {
+            let mut others = self.index.archived.newest(list, None).filter_map(|other| self.archive(other));
+            others.any(|other| self.has_trace_of(&other.meeting(), entry_name(person)))
+        };
+        let lists: BTreeSet<u32> = self.archived_people(id, archive).map(list_of_entry).collect();
+        let rows = lists.into_iter().flat_map(|list| self.archived_names.prefixed(&(tenant.clone(), list), None));
+        let unused = rows.map(|(key, _)| key).filter(|((_, list), person)| !is_needed(*list, person));
+        for key in unused.cloned().collect::<Vec<_>>() {
+            self.archived_names.remove(&key);
+        }
+    }
+
+    pub(crate) fn delete_archived_names(&mut self, identity: &PersonIdentity) {
+        for person in identity.users() {
+            self.archived_names.remove(&key_of(identity.tenant(), person));
+        }
+    }
+
     pub(super) fn archived_people<'s>(&'s self, id: MeetingId, archive: &'s Archive) -> impl Iterator<Item = u64> {
         let has_more = archive.people.len() == INLINE_PEOPLE;
         let more = has_more.then(|| self.archived_people.prefixed(&id, None)).into_iter().flatten();
@@ -196,5 +265,56 @@ impl State {
             return [own, by_address].map(|membership| membership.map(|_| Membership::Removed));
         }
         [own, by_address]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tests::{Objects, forget};
+    use crate::state::tests::*;
+
+    const LEARNER: &str = "plenary-app:lms:7";
+
+    /// Two archived meetings, each with a member, the learner and two people with throwaway ids.
+    fn archived(version: u8) -> (Log, Objects) {
+        let (mut log, mut objects) = (Log::with_node(), Objects::default());
+        log.run(Command::SetClusterVersion { version });
+        log.run(chat::update_person("ada", "Ada"));
+        let guest = UserId::of_guest(Uuid::nil()).to_string();
+        for m in [1, 2] {
+            log.run(Command::CreateMeeting(Arc::new(NewMeeting { max_participants: 9, ..new_meeting(m) })));
+            log.run(Command::StartMeeting { meeting: meeting(m) });
+            for (n, who) in (10 * m..).zip(["ada", LEARNER, "plenary-app:lms:anonymous-1", &guest]) {
+                log.run(join(m, n, Some(who), Role::Attendee));
+                let (node, node_epoch, meeting) = (NodeId::new(1), log.epoch(1), meeting(m));
+                let (participant, session) = (person(n), session(n));
+                log.run(Command::OpenSession { meeting, participant, session, node, node_epoch, worker: 0 });
+            }
+            log.run(Command::EndMeeting { meeting: meeting(m) });
+            log.seal(&mut objects, m);
+        }
+        (log, objects)
+    }
+
+    fn names(log: &Log) -> Vec<(&str, &str)> {
+        log.state.archived_names.iter().map(|((_, id), person)| (id.as_str(), person.name.as_str())).collect()
+    }
+
+    #[test]
+    fn a_name_is_kept_from_cluster_version_6_until_its_last_archive_goes() {
+        assert_eq!(names(&archived(5).0), []);
+        let (mut log, objects) = archived(6);
+        assert_eq!(names(&log), [(LEARNER, "Person 21")]);
+        log.restore(&objects, 1);
+        assert_eq!(names(&log), [(LEARNER, "Person 21")]);
+        assert_eq!(log.state.delete_archived_meeting(meeting(2)), Ok(Applied::Done));
+        assert_eq!(names(&log), []);
+    }
+
+    #[test]
+    fn an_erasure_deletes_the_name_before_it_reaches_the_archives() {
+        let (mut log, _) = archived(6);
+        assert_eq!(log.run(forget(LEARNER)), Applied::Done);
+        assert_eq!(names(&log), []);
     }
 }

@@ -5,16 +5,24 @@
 mod link;
 pub(crate) mod rejection;
 
+#[cfg(test)]
+mod tests;
+
+use uuid::Uuid;
+
 use self::rejection::HandoverRejection;
 use crate::format::enum_layout;
 use crate::model::{
-    Author, GUEST_ROLE, Meeting, MeetingId, Participant, ParticipantStatus, PersonalRoom, Right, Role, TenantId,
-    UserId, UserKind,
+    Author, GUEST_ROLE, Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, PersonalRoom, Right, Role,
+    TenantId, UserId, UserKind,
 };
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::features::moderation::hosts::leads;
-use crate::state::features::participants::{is_present, is_visible};
+use crate::state::features::participants::{is_present, is_visible, new_participant};
 use crate::state::{Applied, FeatureCommand, Hooks, PersonIdentity, PolicyRejection, Properties, Rejection, State};
+
+/// The first cluster version in which a handover reaches the users' encoders, players and second devices.
+const DEVICES_FOLLOW_SINCE_VERSION: u8 = 6;
 
 /// An administrator's command that changes who owns meetings.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -24,6 +32,7 @@ pub enum HandoverCommand {
     /// Transfers all meetings of a user. Archived ones follow when they are restored.
     TransferAll { tenant: TenantId, from: UserId, to: UserId },
     /// For one person with two ids: also moves invitations, participant records, public links and the personal room.
+    /// From then on, the export and the erasure of `to` cover `from`.
     Link { tenant: TenantId, from: UserId, to: UserId },
 }
 
@@ -69,6 +78,9 @@ impl FeatureCommand for HandoverCommand {
                 // The meetings would lose their co-host, guests and public links for good.
                 if state.has_right(tenant, Some(from), Right::Host) {
                     state.check_may_own(tenant, to)?;
+                }
+                if state.stores_links() {
+                    state.store_link(tenant, from, to)?;
                 }
                 state.link_users(tenant, from, to);
             }
@@ -161,6 +173,7 @@ impl State {
                 self.ensure_host(id);
             }
         }
+        self.adapt_devices(id, [from, to]);
         self.revoke_secrets_in(id, |_, _, maker| maker == from);
         self.conform_meeting(id);
     }
@@ -185,6 +198,18 @@ impl State {
         self.assign_role(Participant { status, was_removed: false, sent_to_wait_in: None, ..record }, Role::Host);
         if is_here {
             self.end_succession(meeting);
+        }
+    }
+
+    /// Gives the devices of two users the roles that follow from their own. An encoder's user need not have a record.
+    fn adapt_devices(&mut self, id: MeetingId, users: [&UserId; 2]) {
+        let meeting = self.meetings.get(&id).filter(|_| self.cluster_version() >= DEVICES_FOLLOW_SINCE_VERSION);
+        let Some(meeting) = meeting.cloned() else { return };
+        for user in users {
+            let role = if *user == meeting.creator { Role::Host } else { Role::Attendee };
+            let absent = || new_participant(id, ParticipantId::from_uuid(Uuid::nil()), Some(user), role, self.now);
+            let own = self.participant_of(id, user).cloned().unwrap_or_else(absent);
+            self.update_device_roles(&meeting, &own);
         }
     }
 

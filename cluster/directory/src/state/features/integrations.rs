@@ -3,8 +3,8 @@
 use super::participants::{PARTICIPANT_TEXT_MAX, new_participant};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ApiKey, Author, KeyId, LinkGrant, LtiRegistration, MeetingId, Participant, ParticipantId, Platform, TenantId,
-    UserId,
+    ApiKey, Author, Device, KeyId, LinkGrant, LtiRegistration, MeetingId, Participant, ParticipantId, Platform,
+    TenantId, UserId,
 };
 use crate::state::index::lookup::Term;
 use crate::state::{Applied, FeatureCommand, Place, Properties, Rejection, State};
@@ -25,6 +25,7 @@ pub enum IntegrationCommand {
         user: UserId,
         name: String,
         grant: LinkGrant,
+        has_typed_name: bool,
     },
     SetOrigins {
         tenant: TenantId,
@@ -33,7 +34,7 @@ pub enum IntegrationCommand {
 }
 
 enum_layout!(IntegrationCommand {
-    0 since 5: Link { meeting, participant, user, name, grant },
+    0 since 5: Link { meeting, participant, user, name, grant; since 6 has_typed_name },
     1 since 5: SetOrigins { tenant, origins },
 });
 enum_layout!(Platform { 0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids }, 1 since 5: Lti(registration) });
@@ -62,8 +63,8 @@ impl FeatureCommand for IntegrationCommand {
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
-            Self::Link { meeting, participant, user, name, grant } => {
-                let linked = state.link(*meeting, *participant, user, name, *grant)?;
+            Self::Link { meeting, participant, user, name, grant, has_typed_name } => {
+                let linked = state.link(*meeting, *participant, user, name, *grant, *has_typed_name)?;
                 // A platform's empty meeting must not end while someone who returns is setting up their devices.
                 if state.platform_meeting(*meeting).is_some() {
                     state.note_if_empty(*meeting);
@@ -106,6 +107,7 @@ impl State {
         user: &UserId,
         name: &str,
         grant: LinkGrant,
+        has_typed_name: bool,
     ) -> Result<ParticipantId, Rejection> {
         let record = self.unless_ended(meeting)?;
         if name.len() > PARTICIPANT_TEXT_MAX {
@@ -121,7 +123,12 @@ impl State {
             }
             self.check_new_link(meeting)?;
             let new = new_participant(meeting, new_id, Some(user), grant.role, self.now);
-            self.put_participant(Participant { name, link, ..new });
+            self.put_participant(Participant {
+                name,
+                link,
+                device: Device { has_typed_name, ..Device::default() },
+                ..new
+            });
             return Ok(new_id);
         };
         let (id, place) = (known.id, self.place_of(known));
@@ -129,12 +136,16 @@ impl State {
             return Err(Rejection::ParticipantRemoved);
         }
         // Applications make a new link for each reload of their page, which must not undo a promotion or a renaming.
-        let name = if place == Place::Outside { name } else { known.name.clone() };
+        let kept = (known.name.clone(), known.device.has_typed_name);
+        let (name, has_typed_name) = if place == Place::Outside { (name, has_typed_name) } else { kept };
         if known.link.is_none_or(|earlier| earlier.role != grant.role) {
             self.set_role(meeting, id, grant.role, None)?;
         }
-        if let Some(known) = self.participant(meeting, id).filter(|one| one.link != link || one.name != name) {
-            self.put_and_notify(Participant { name, link, ..known.clone() });
+        let differs =
+            |one: &&Participant| one.link != link || one.name != name || one.device.has_typed_name != has_typed_name;
+        if let Some(known) = self.participant(meeting, id).filter(differs) {
+            let device = Device { has_typed_name, ..known.device.clone() };
+            self.put_and_notify(Participant { name, link, device, ..known.clone() });
         }
         Ok(id)
     }

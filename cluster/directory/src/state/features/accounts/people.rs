@@ -20,6 +20,15 @@ impl State {
         self.people.get(&(tenant.clone(), id.clone())).map(|person| &**person)
     }
 
+    /// Whether an id, or the address that it stands for, belongs to an account or to a user in the directory.
+    #[must_use]
+    pub fn is_in_directory(&self, tenant: &TenantId, id: &UserId) -> bool {
+        match id.address() {
+            Some(address) => self.user_at(tenant, address).is_some(),
+            None => self.person(tenant, id).is_some() || self.account(tenant, id).is_some(),
+        }
+    }
+
     /// Whether the tenant has any known users.
     #[must_use]
     pub fn has_people(&self, tenant: &TenantId) -> bool {
@@ -75,7 +84,17 @@ impl State {
 
     /// Whether another user has this address, as after a move to single sign-on. Its invitations and emails are then theirs.
     pub(crate) fn is_address_of_other(&self, tenant: &TenantId, user: &UserId, address: &str) -> bool {
-        let is_other = |other: &UserId| other != user && !self.is_account_removed(tenant, other);
+        self.is_address_of_others(tenant, address, |id| id == user)
+    }
+
+    /// Like [`Self::is_address_of_other`], for a person with several ids.
+    pub(super) fn is_address_of_others(
+        &self,
+        tenant: &TenantId,
+        address: &str,
+        is_own: impl Fn(&UserId) -> bool,
+    ) -> bool {
+        let is_other = |other: &UserId| !is_own(other) && !self.is_account_removed(tenant, other);
         self.cluster_version() >= 4 && self.holders_of(tenant, address).into_iter().any(is_other)
     }
 

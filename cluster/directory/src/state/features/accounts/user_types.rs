@@ -123,12 +123,15 @@ impl State {
                 (user, false)
             }
             Command::ForgetPerson { user, .. } => {
-                (user.address().and_then(|at| self.user_at(tenant, at)).unwrap_or(user), true)
+                let owner = user.address().and_then(|at| self.user_at(tenant, at));
+                (owner.map_or(user, |owner| self.current_id(tenant, owner)), true)
             }
             _ => return Ok(()),
         };
-        let is_own = author.user.as_ref() == Some(user);
-        let is_locked_out = match self.account(tenant, user) {
+        let former = if is_erased { self.former_ids(tenant, user) } else { &[] };
+        let is_theirs = |id: &UserId| id == user || former.contains(id);
+        let is_own = author.user.as_ref().is_some_and(is_theirs);
+        let is_locked_out = |user: &UserId| match self.account(tenant, user) {
             Some(account) => is_admin(account.user_type.as_ref()),
             // The user of a provider can sign in again after an erasure.
             None => {
@@ -139,14 +142,16 @@ impl State {
         // is looked up instead, because it may have been erased or demoted since the request was authenticated.
         let is_by_token =
             author.key.is_none() && !author.user.as_ref().is_some_and(|user| user.kind() == UserKind::Account);
-        if !is_locked_out || self.has_lost_access(tenant, user) || !is_own && is_by_token {
+        let is_locked_out =
+            former.iter().chain([user]).any(|id| is_locked_out(id) && !self.has_lost_access(tenant, id));
+        if !is_locked_out || !is_own && is_by_token {
             return Ok(());
         }
         let people = self.people(tenant).filter(|one| is_admin(one.user_type.as_ref())).map(|one| &one.id);
         let of_providers = people.filter(|id| {
             self.account(tenant, id).is_none() && self.signs_in_here(tenant, id) && !self.is_disabled(tenant, id)
         });
-        let is_last = self.administrator_accounts(tenant).chain(of_providers).all(|other| other == user);
+        let is_last = self.administrator_accounts(tenant).chain(of_providers).all(is_theirs);
         if is_last { Err(AccountRejection::LastAdministrator.into()) } else { Ok(()) }
     }
 }

@@ -1,11 +1,26 @@
 //! Lets a person continue under another user id, as after a move to an identity provider.
 
-use crate::model::{Meeting, MeetingId, Participant, ParticipantStatus, Role, TenantId, UserId};
+use super::DEVICES_FOLLOW_SINCE_VERSION;
+use crate::model::{AuditEntry, Meeting, MeetingId, Participant, ParticipantStatus, Role, SubjectId, TenantId, UserId};
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::features::participants::is_present;
 use crate::state::{PersonIdentity, Secret, State};
 
 impl State {
+    /// Stores the links that were made before they could be stored, as far as the audit trail still names both users.
+    pub(crate) fn recover_links(&mut self) {
+        let user = |subject: &str| self.owner(SubjectId::new(subject.parse().ok()?)).cloned();
+        let link = |entry: &AuditEntry| {
+            let (from, to) = entry.about.as_ref()?.split_once('>')?;
+            Some((entry.tenant.clone(), user(from)?, user(to)?))
+        };
+        let links: Vec<_> = self.audit(0).filter(|entry| entry.action == "user.link").filter_map(link).collect();
+        for (tenant, from, to) in links {
+            // An id beyond the limit stays a person of its own.
+            let _ = self.store_link(&tenant, &from, &to);
+        }
+    }
+
     pub(super) fn link_users(&mut self, tenant: &TenantId, from: &UserId, to: &UserId) {
         let links = self
             .recorded_secrets(tenant, from)
@@ -36,10 +51,27 @@ impl State {
         };
         // Their sessions belong to the former id.
         records(self).into_iter().filter(is_present).for_each(|record| self.leave(record));
+        self.disconnect_devices(id, former);
         records(self).into_iter().for_each(|record| self.move_record(record, former, to));
         self.move_invitation(id, former, to);
         self.transfer_meeting(id, former.user(), to);
+        self.adapt_devices(id, [former.user(), to]);
         self.conform_meeting(id);
+    }
+
+    fn disconnect_devices(&mut self, id: MeetingId, former: &PersonIdentity) {
+        if self.cluster_version() < DEVICES_FOLLOW_SINCE_VERSION {
+            return;
+        }
+        let devices = self.participants(id).filter(|one| one.device.owner.is_some() && former.owns(one));
+        for device in devices.cloned().collect::<Vec<Participant>>() {
+            // This revokes its room tokens.
+            let device = Participant { removals: device.removals.saturating_add(1), ..device };
+            self.put_participant(device.clone());
+            if is_present(&device) {
+                self.leave(device);
+            }
+        }
     }
 
     /// If both users have a record, each keeps its messages and attendance, and only the higher role moves.

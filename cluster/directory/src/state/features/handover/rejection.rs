@@ -13,6 +13,8 @@ pub enum HandoverRejection {
     OwnedByApplication,
     #[error("archived meetings are still being handed to the user")]
     Pending,
+    #[error("the person would have too many ids")]
+    TooManyIds,
 }
 
 enum_layout!(HandoverRejection {
@@ -20,4 +22,5 @@ enum_layout!(HandoverRejection {
     421 since 5: SameUser,
     422 since 5: OwnedByApplication,
     423 since 5: Pending,
+    529 since 6: TooManyIds,
 });

@@ -1,6 +1,7 @@
 //! Erasure ("forgetting") of a person: deletes or anonymises their personal data, and keeps the records of what
 //! happened.
 //!
+//! - It covers all ids that were linked to theirs ([`State::whole_identity_of`]).
 //! - Their participant records are anonymised. A block on them remains.
 //! - Their attendance of each occurrence is deleted, but still counts in its totals.
 //! - Their chat messages, questions, answers and captions are deleted. In a live meeting, each message leaves an
@@ -16,16 +17,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::redaction::{map_json_texts, replace_word};
-use crate::format::struct_layout;
 use crate::model::{
     Device, Mail, MailId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Pseudonym,
-    Role, SubjectId, TenantId, UserId, is_same_address,
+    Role, SubjectId, TenantId, UserId, UserKind, is_same_address,
 };
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::content::{ANONYMOUS, declarations};
 use crate::state::features::accounts::access::Cause;
 use crate::state::features::chat::is_anonymous_trace;
-use crate::state::{Applied, Event, EventKind, Rejection, State};
+use crate::state::{Applied, Event, EventKind, PersonIdentity, Rejection, State};
 
 /// The reason shown to a connected participant who is removed because their data is erased.
 const FORGOTTEN_REASON: &str = "you were forgotten here, as was asked for";
@@ -39,109 +39,7 @@ const WHEP: &str = "WHEP";
 /// The minimum length of a name that is redacted in texts, in characters. Shorter names are often ordinary words.
 const MIN_NAME_LENGTH: usize = 3;
 
-/// The names and addresses that identify a person's data in a tenant's records.
-#[derive(Debug, Clone, PartialEq)]
-pub struct PersonIdentity {
-    tenant: TenantId,
-    user: UserId,
-    /// The names from their tokens and their account, including former ones.
-    names: BTreeSet<String>,
-    /// Their email addresses, in lower case.
-    addresses: BTreeSet<String>,
-    /// Addresses that a host entered for them in one meeting. Such an address may be wrong, so it identifies the person
-    /// only in that meeting.
-    entered_addresses: BTreeSet<(MeetingId, String)>,
-    /// The user id is also the address of another user, to whom the invitations with that text belong.
-    is_id_shared: bool,
-}
-
-struct_layout!(PersonIdentity { tenant, user, names, addresses, entered_addresses } since 5 { is_id_shared });
-
 impl PersonIdentity {
-    /// An identity that consists of a user id.
-    pub(crate) fn of_user(tenant: &TenantId, user: &UserId) -> Self {
-        let (names, addresses, entered_addresses) = Default::default();
-        Self { tenant: tenant.clone(), user: user.clone(), names, addresses, entered_addresses, is_id_shared: false }
-    }
-
-    /// The user id and the person's own addresses.
-    pub(crate) fn without_names(&self) -> Self {
-        Self {
-            addresses: self.addresses.clone(),
-            is_id_shared: self.is_id_shared,
-            ..Self::of_user(&self.tenant, &self.user)
-        }
-    }
-
-    /// The texts by which the person's participant records can be found.
-    pub(crate) fn search_names(&self) -> impl Iterator<Item = String> {
-        let users = self.users().map(|user| user.to_string());
-        users.chain(self.addresses.iter().chain(&self.names).cloned())
-    }
-
-    fn add(&mut self, name: &str, address: Option<&str>) {
-        self.names.extend((!name.is_empty()).then(|| name.to_owned()));
-        self.addresses.extend(address.map(str::to_lowercase));
-    }
-
-    /// The user id, or the email address if there is no account.
-    #[must_use]
-    pub const fn user(&self) -> &UserId {
-        &self.user
-    }
-
-    #[must_use]
-    pub const fn tenant(&self) -> &TenantId {
-        &self.tenant
-    }
-
-    /// The person's email addresses, in lower case.
-    pub fn addresses(&self) -> impl Iterator<Item = &str> {
-        self.addresses.iter().map(String::as_str)
-    }
-
-    /// Whether an email address belongs to the person.
-    #[must_use]
-    pub fn has_address(&self, address: &str) -> bool {
-        self.addresses.contains(&address.to_lowercase())
-    }
-
-    /// Whether the person is the sender or the recipient of an email.
-    #[must_use]
-    pub fn concerns(&self, mail: &Mail) -> bool {
-        let wrote = || mail.sender() == Some(&self.user);
-        mail.tenant == self.tenant && (wrote() || self.is_recipient(mail.meeting, &mail.address))
-    }
-
-    fn is_recipient(&self, meeting: MeetingId, address: &str) -> bool {
-        self.has_address(address) || self.entered_addresses.contains(&(meeting, address.to_lowercase()))
-    }
-
-    /// Whether an entry in a meeting's list of invitations refers to the person.
-    pub(crate) fn invites(&self, meeting: MeetingId, named: &str) -> bool {
-        named == self.user.as_str() && !self.is_id_shared || self.is_recipient(meeting, named)
-    }
-
-    /// Whether a participant record belongs to the person. Records without an account are matched by email address.
-    pub(crate) fn owns(&self, record: &Participant) -> bool {
-        if let Some(owner) = &record.device.owner {
-            return self.is_user(owner);
-        }
-        let addresses = [record.email.as_deref(), record.user.as_ref().and_then(UserId::address)];
-        let by_address = || addresses.into_iter().flatten().any(|address| self.has_address(address));
-        record.account().map_or_else(by_address, |user| *user == self.user)
-    }
-
-    /// All user ids that the person has used. Before they had an account, their user id was the URI of their address.
-    pub fn users(&self) -> impl Iterator<Item = UserId> {
-        let by_mail = self.addresses.iter().filter_map(|address| UserId::of_address(address));
-        std::iter::once(self.user.clone()).chain(by_mail)
-    }
-
-    pub(crate) fn is_user(&self, user: &UserId) -> bool {
-        *user == self.user || user.address().is_some_and(|address| self.has_address(address))
-    }
-
     /// Replaces the person's names in a text.
     fn redact(&self, text: &str) -> String {
         // Replace the longest names first, since one name may contain another.
@@ -149,6 +47,13 @@ impl PersonIdentity {
             self.names.iter().filter(|name| name.chars().count() >= MIN_NAME_LENGTH).collect();
         names.sort_by_key(|name| std::cmp::Reverse(name.len()));
         names.into_iter().fold(text.to_owned(), |text, name| replace_word(&text, name, ANONYMOUS))
+    }
+
+    /// The pseudonyms that keep up a block in this record. A former account can't return, and its removal has left records
+    /// that look like a block, which must not shut out the person's later id.
+    fn blocked_as<'p>(&self, record: &Participant, pseudonyms: &'p [Pseudonym]) -> &'p [Pseudonym] {
+        let is_former_account = |id: &UserId| id.kind() == UserKind::Account && self.former_ids.contains_key(id);
+        if record.user.as_ref().is_some_and(is_former_account) { &[] } else { pseudonyms }
     }
 }
 
@@ -176,60 +81,31 @@ impl State {
         self.index.forgotten.insert((self.revision, subject));
     }
 
-    /// Collects the data that identifies a user. If `user` is the URI of an email address (see [`UserId::of_address`]),
-    /// it refers to the user with that address.
-    #[must_use]
-    pub fn identity_of(&self, tenant: &TenantId, user: &UserId) -> PersonIdentity {
-        let owner = user.address().and_then(|address| {
-            // Some user ids are email addresses. Such a user may be known only from an invitation.
-            let mut invited = self.records_of(tenant, [address]).filter_map(Participant::account);
-            let by_name = || invited.find(|user| is_same_address(user.as_str(), address));
-            self.user_at(tenant, address).or_else(by_name).cloned().or_else(|| address.parse().ok())
-        });
-        let mut identity = PersonIdentity::of_user(tenant, owner.as_ref().unwrap_or(user));
-        if let Some(person) = self.person(&identity.tenant, &identity.user) {
-            identity.add(&person.name, None);
-            identity.addresses.extend(person.addresses().map(str::to_lowercase));
-        }
-        if let Some(account) = self.account(&identity.tenant, &identity.user) {
-            identity.add(&account.name, Some(&account.email));
-        }
-        identity.names.extend(self.former_names(tenant, &identity.user).iter().cloned());
-        identity.addresses.retain(|address| !self.is_address_of_other(tenant, &identity.user, address));
-        let id = identity.user.as_str();
-        identity.is_id_shared =
-            self.cluster_version() >= 5 && id.contains('@') && self.is_address_of_other(tenant, &identity.user, id);
-        identity.add("", user.address());
-        let records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
-        self.with_entered_addresses(identity, &records)
-    }
-
-    /// Adds the addresses that hosts have entered in the person's participant records, except those of other users.
-    #[must_use]
-    pub fn with_entered_addresses(&self, mut identity: PersonIdentity, records: &[Participant]) -> PersonIdentity {
-        let written = |record: &Participant| Some((record.meeting, record.email.as_ref()?.to_lowercase()));
-        identity.entered_addresses.extend(records.iter().filter_map(written));
-        identity.entered_addresses.retain(|(_, at)| !self.is_address_of_other(&identity.tenant, &identity.user, at));
-        identity
-    }
-
-    /// The audit subjects of a person.
-    pub fn subjects_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = SubjectId> + 's {
-        identity.users().flat_map(|user| self.subjects(&identity.tenant, &user).collect::<Vec<_>>())
-    }
-
-    /// The participant records of a person in all resident meetings of the tenant.
-    pub fn participants_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = &'s Participant> {
-        let names = identity.addresses.iter().flat_map(|address| [address.clone(), format!("mailto:{address}")]);
-        let names = names.chain([identity.user.to_string()]);
-        self.records_of(&identity.tenant, names).filter(|record| identity.owns(record))
-    }
-
     /// The emails that a person has sent or received, oldest first.
     pub fn mails_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = &'s Mail> {
         let entered = identity.entered_addresses.iter().map(|(_, address)| address);
         let addresses = identity.addresses.iter().chain(entered).map(String::as_str).collect();
-        self.mails_with(&identity.tenant, &addresses, &identity.user).filter(|mail| identity.concerns(mail))
+        let found = identity.ids().flat_map(|id| self.mails_with(&identity.tenant, &addresses, id));
+        let found: BTreeMap<MailId, &Mail> = found.map(|mail| (mail.id, mail)).collect();
+        found.into_values().filter(|mail| identity.concerns(mail))
+    }
+
+    /// Whether there is anything to erase.
+    #[must_use]
+    pub fn has_data_of(&self, identity: &PersonIdentity) -> bool {
+        let (tenant, user) = (&identity.tenant, &identity.user);
+        let invites = |meeting: &Meeting| meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
+        // Cluster version 2 can't erase a person who has only been invited to create an account.
+        let awaits_account = |address: &String| self.cluster_version() >= 3 && self.is_being_invited(tenant, address);
+        self.person(tenant, user).is_some()
+            || self.has_account_data(tenant, user)
+            || !identity.former_ids.is_empty()
+            || self.subjects_of(identity).next().is_some()
+            || self.participants_of(identity).next().is_some()
+            || self.meetings_naming_person(identity).into_iter().filter_map(|id| self.meeting(id)).any(invites)
+            || self.mails_of(identity).next().is_some()
+            || identity.addresses.iter().any(awaits_account)
+            || self.archives_of(identity).next().is_some()
     }
 
     pub(crate) fn forget_person(
@@ -263,8 +139,10 @@ impl State {
         alias: &UserId,
         pseudonyms: &[Pseudonym],
     ) -> Result<(), Rejection> {
-        let identity = self.identity_of(tenant, user);
-        let user = &identity.user;
+        let identity = self.whole_identity_of(tenant, user);
+        if !self.has_data_of(&identity) {
+            return Err(Rejection::PersonNotFound);
+        }
         let subjects: Vec<SubjectId> = self.subjects_of(&identity).collect();
         let mut records: Vec<Participant> = self.participants_of(&identity).cloned().collect();
         // Cluster version 2 matches records by name instead of by identity.
@@ -272,35 +150,28 @@ impl State {
         if by_identity {
             records.extend(self.clients_without_owner(&identity, &subjects));
         }
-        let person = self.people.remove(&(tenant.clone(), user.clone()));
-        let has_account = self.has_account_data(tenant, user);
-        let is_known = person.is_some() || !records.is_empty() || !subjects.is_empty() || has_account;
-        let is_named = || {
-            let invites = |meeting: &Meeting| meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
-            let invited =
-                self.meetings_naming_person(&identity).into_iter().filter_map(|id| self.meeting(id)).any(invites);
-            // Cluster version 2 can't erase a person who has only been invited to create an account.
-            let awaits_account = |address: &String| by_identity && self.is_being_invited(tenant, address);
-            invited || self.mails_of(&identity).next().is_some() || identity.addresses.iter().any(awaits_account)
-        };
-        if !is_known && !is_named() && self.archives_of(&identity).next().is_none() {
-            return Err(Rejection::PersonNotFound);
-        }
         let work = Work::Erase { alias: alias.clone(), pseudonyms: pseudonyms.to_vec(), subjects: subjects.clone() };
         self.defer(Deferred {
             identity: PersonIdentity { entered_addresses: BTreeSet::new(), ..identity.clone() },
             work,
         });
         self.erase_in_segments(&identity, self.meetings_naming_person(&identity), &records);
-        if let Some(person) = person {
-            self.index.remove_person(&person);
+        for key in identity.ids().map(|id| (tenant.clone(), id.clone())) {
+            if let Some(person) = self.people.remove(&key) {
+                self.index.remove_person(&person);
+            }
+            self.former_names.remove(&key);
         }
-        self.former_names.remove(&(tenant.clone(), user.clone()));
+        self.delete_links(&identity);
+        self.delete_archived_names(&identity);
         if self.cluster_version() >= 4 {
+            for former in identity.former_ids.keys() {
+                self.end_access(&PersonIdentity::of_user(tenant, former), Cause::Erased, &[], None);
+            }
             self.end_access(&identity, Cause::Erased, &[], None);
         }
         for record in &records {
-            self.anonymise_participant(record, pseudonyms);
+            self.anonymise_participant(record, identity.blocked_as(record, pseudonyms));
         }
         for meeting in self.meetings_naming_person(&identity).into_iter().chain(records.iter().map(|one| one.meeting)) {
             declarations().for_each(|kind| (kind.erasure.author)(self, meeting, &identity));
@@ -311,13 +182,15 @@ impl State {
         self.anonymise_meetings(&identity, self.meetings_naming_person(&identity), &records, alias);
         self.anonymise_deliveries(&identity, None, &records, &separate, alias);
         if self.cluster_version() < 4 {
-            self.revoke_issued(tenant, user, &[], None);
+            self.revoke_issued(tenant, &identity.user, &[], None);
         }
-        self.delete_account_data(tenant, user, &identity.addresses);
+        identity.ids().for_each(|id| self.delete_account_data(tenant, id, &identity.addresses));
         let mails: Vec<MailId> = self.mails_of(&identity).map(|mail| mail.id).collect();
         self.delete_mails(mails);
-        self.remove_waiting_room_messages_of(tenant, user);
-        self.anonymise_mail_count(tenant, user, alias);
+        for id in identity.ids() {
+            self.remove_waiting_room_messages_of(tenant, id);
+            self.anonymise_mail_count(tenant, id, alias);
+        }
         // Clear the pause, because the mail server's error message in it may contain the person's address.
         self.mail_pause = None;
         for subject in subjects {
@@ -350,7 +223,7 @@ impl State {
         records
             .extend(self.clients_without_owner(&identity, subjects).into_iter().filter(|one| one.meeting == meeting));
         for record in &records {
-            self.anonymise_participant(record, pseudonyms);
+            self.anonymise_participant(record, identity.blocked_as(record, pseudonyms));
         }
         declarations().for_each(|kind| (kind.erasure.author)(self, meeting, &identity));
         self.anonymise_events(&identity, &records, &BTreeSet::new());
@@ -358,13 +231,6 @@ impl State {
         self.anonymise_deliveries(&identity, Some(meeting), &records, &BTreeSet::new(), alias);
         let mails = self.mails_about(meeting).filter(|mail| identity.concerns(mail)).map(|mail| mail.id).collect();
         self.delete_mails(mails);
-    }
-
-    /// The meetings that may list a person as creator or invitee. Meetings that they only joined are not included.
-    #[must_use]
-    pub fn meetings_naming_person(&self, identity: &PersonIdentity) -> BTreeSet<MeetingId> {
-        let addresses = identity.addresses.iter().map(String::as_str);
-        self.meetings_naming(&identity.tenant, addresses.chain([identity.user.as_str()]))
     }
 
     /// A person's WHIP and WHEP clients that joined before cluster version 3 and therefore have no owner. Candidates
@@ -522,7 +388,7 @@ impl State {
         let concerned = |meeting: &&Arc<Meeting>| {
             let named =
                 || entered.contains(&meeting.id) || meeting.invited.iter().any(|one| identity.invites(meeting.id, one));
-            meeting.tenant == identity.tenant && (meeting.creator == identity.user || named())
+            meeting.tenant == identity.tenant && (identity.has_id(&meeting.creator) || named())
         };
         candidates.extend(&entered);
         let meetings: Vec<Arc<Meeting>> =
@@ -532,7 +398,7 @@ impl State {
             if meeting != *old {
                 self.put_meeting(meeting);
             }
-            if old.creator == identity.user {
+            if identity.has_id(&old.creator) {
                 self.rewrite_room_names(old.id, |name| identity.redact(name));
                 self.end_if_unstartable(old.id);
             }
@@ -544,7 +410,7 @@ impl State {
     pub(crate) fn without_person(&self, old: &Meeting, identity: &PersonIdentity, alias: &UserId) -> Meeting {
         let mut meeting = old.clone();
         meeting.invited.retain(|one| !identity.invites(old.id, one));
-        let was_theirs = meeting.creator == identity.user;
+        let was_theirs = identity.has_id(&meeting.creator);
         // Version 1 also replaces the names in other people's texts, and in the keys of `meta_data`.
         let by_version_1 = self.cluster_version() < 2;
         if was_theirs || by_version_1 {
@@ -616,6 +482,7 @@ mod tests {
             addresses: texts(&["ada@example.org"]),
             entered_addresses: [(meeting(1), "ada@example.com".to_owned())].into(),
             is_id_shared: false,
+            former_ids: BTreeMap::new(),
         };
         for (text, hidden) in [
             ("Meeting with Ada Lovelace", "Meeting with Somebody"),
