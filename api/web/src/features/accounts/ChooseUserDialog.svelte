@@ -7,6 +7,7 @@
   import Picker from '../../portal/administration/Picker.svelte';
   import { portalText } from '../../text/portal';
   import { usersText } from './en-portal';
+  import { isOutsider } from './outsiders';
 
   interface Props {
     api: Api;
@@ -29,7 +30,7 @@
   async function find(text: string): Promise<Choice[]> {
     const { users } = await new Users(api).list(text);
     return users
-      .filter((one) => one.user_id !== except && one.is_disabled !== true)
+      .filter((one) => one.user_id !== except && one.is_disabled !== true && !isOutsider(one))
       .slice(0, MAX_CHOICES)
       .map((one) => ({
         ...choiceOf(one),

@@ -13,6 +13,7 @@
   import ChooseUserDialog from './ChooseUserDialog.svelte';
   import { usersText as words } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
+  import { isOutsider } from './outsiders';
   import RoleField from './RoleField.svelte';
   import { ADMIN } from './roles';
 
@@ -42,9 +43,10 @@
   const items = $derived.by(() => {
     const hasAccount = user.sign_in === 'password';
     const isDisabled = user.is_disabled === true;
+    const canSignIn = hasAccount || user.sign_in === 'provider';
     const denied = hasAccount ? undefined : words.role.fromProvider;
     const all: (MenuItem | false)[] = [
-      user.sign_in !== 'none' && {
+      canSignIn && {
         name: 'change-role',
         label: words.role.change,
         icon: 'shield',
@@ -59,15 +61,15 @@
           run: () => createLink().catch(onerror),
         },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
-      { name: 'transfer-meetings', label: words.transfer.action, icon: 'calendar', run: () => (isTransferring = true) },
-      !isSelf && { name: 'link-user', label: words.link.action, icon: 'link', run: () => (dialog = 'link') },
+      !isOutsider(user) && { name: 'transfer-meetings', label: words.transfer.action, icon: 'calendar', run: () => (isTransferring = true) },
+      !isSelf && !isOutsider(user) && { name: 'link-user', label: words.link.action, icon: 'link', run: () => (dialog = 'link') },
       isDisabled && {
         name: 'enable-user',
         label: words.enable.action,
         icon: 'unlock',
         run: () => enable().catch(onerror),
       },
-      !isDisabled && !isSelf && user.sign_in !== 'none' && severe('disable', 'lock'),
+      !isDisabled && !isSelf && canSignIn && severe('disable', 'lock'),
       // Administrators remove themselves on the page of their account.
       hasAccount && !isSelf && severe('remove', 'remove'),
       !isSelf && severe('erase', 'delete'),
@@ -184,7 +186,8 @@
   </ActionDialog>
 {:else if dialog !== undefined}
   {@const action = dialog}
-  {@const send = () => (action === 'erase' ? users.erase(user.user_id, { isId: true }) : users[action](user.user_id))}
+  {@const isId = !user.user_id.startsWith('mailto:')}
+  {@const send = () => (action === 'erase' ? users.erase(user.user_id, { isId }) : users[action](user.user_id))}
   {@const run = () => send().then(() => finish(words[action].done(name)))}
   <ActionDialog
     title={words[action].title(name)}
@@ -196,8 +199,11 @@
     <ul class="tight-stack">
       {#each words[action].effects as effect (effect)}<li>{effect}</li>{/each}
       {#if action === 'erase' && user.sign_in === 'provider' && !user.is_disabled}<li>{words.erase.returns}</li>{/if}
+      {#if action === 'erase' && user.linked_user_ids}<li><strong>{words.erase.linked}</strong></li>{/if}
     </ul>
-    {#if transferred === ''}
+    {#if transferred !== ''}
+      <p role="status" data-testid="transferred"><strong>{transferred}</strong></p>
+    {:else if !isOutsider(user)}
       <div class="control-row">
         <button
           type="button"
@@ -208,8 +214,6 @@
           {words.transfer.first}
         </button>
       </div>
-    {:else}
-      <p role="status" data-testid="transferred"><strong>{transferred}</strong></p>
     {/if}
     {#if action === 'erase'}
       <label class="control-label">

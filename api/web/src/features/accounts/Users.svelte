@@ -13,6 +13,7 @@
   import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
   import { invitationsText, usersText as words } from './en-portal';
+  import { isOutsider } from './outsiders';
   import { ADMIN, ownTypes, roleName } from './roles';
   import UserActions from './UserActions.svelte';
 
@@ -69,6 +70,7 @@
     <span>{words.search}</span>
     <input type="search" maxlength="300" data-testid="search-users" bind:value={typed} oninput={() => (message = '')} />
   </label>
+  <p class="quiet">{words.searchHint}</p>
   <p class:quiet={message === ''} role="status" data-testid="users-status">
     {message || (total > 0 ? words.count(total) : '')}
   </p>
@@ -88,10 +90,19 @@
           <bdi>{name}</bdi>
           {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
           {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
+          {#if user.linked_user_ids}<span class="badge">{words.linked}</span>{/if}
+          {#if user.unverified && user.name}<span class="badge warn">{words.unverified}</span>{/if}
+          {#if user.sign_in === 'application'}<small class="id quiet wrap-text" dir="ltr">{user.user_id}</small>{/if}
         </span>
       </td>
       <td>{user.email ?? portalText.portal.noValue}</td>
-      <td><span class="badge" class:warn={user.user_type === ADMIN}>{roleName(user.user_type)}</span></td>
+      <td>
+        {#if isOutsider(user)}
+          {portalText.portal.noValue}
+        {:else}
+          <span class="badge" class:warn={user.user_type === ADMIN}>{roleName(user.user_type)}</span>
+        {/if}
+      </td>
       <td class:quiet={user.sign_in === 'none'}>{words.signIn[user.sign_in]}</td>
       <td><UserActions {session} {user} {name} {types} {ondone} {onerror} /></td>
     {/snippet}
@@ -101,5 +112,9 @@
 <style>
   .field {
     max-width: 28rem;
+  }
+
+  .id {
+    display: block;
   }
 </style>

@@ -6,6 +6,7 @@ import { click, clickRole, fill, isGone, shows } from '../../testing/page';
 import { server, signedIn } from '../../testing/server';
 import InviteDialog from './InviteDialog.svelte';
 import UserActions from './UserActions.svelte';
+import Users from './Users.svelte';
 
 function renderActionsForBob(details: Partial<TenantUser> = {}) {
   const bob = { user_id: 'bob', user_type: null, sign_in: 'password', ...details } as TenantUser;
@@ -64,6 +65,31 @@ it('erases a user only after the administrator has accepted the effects', async 
   await server.received('DELETE /api/people/bob');
   expect(server.queries.get('DELETE /api/people/bob')).toEqual({ is_id: 'true' });
   await isGone('erase-dialog');
+});
+
+it('warns that an erasure covers linked users', async () => {
+  renderActionsForBob({ sign_in: 'none', linked_user_ids: ['bobbie'] });
+  await click('user-actions', 'erase-user');
+  await screen.findByText(/linked to this one are erased too/);
+});
+
+it("shows an application's user with their id, and offers only export and erasure", async () => {
+  const learner = { user_id: 'plenary-app:lms:7', name: 'Sam', email: null, sign_in: 'application', unverified: true };
+  server.respond('GET /api/users', { users: [learner], total: 1 });
+  render(Users, { session: signedIn() });
+  await screen.findByText('plenary-app:lms:7');
+  await screen.findByText('Name not verified');
+  await click('user-actions');
+  const items = await screen.findAllByRole('menuitem');
+  expect(items.map((item) => item.textContent.trim())).toEqual(['Export data', 'Erase all data']);
+});
+
+it('erases an invited guest by their address', async () => {
+  renderActionsForBob({ user_id: 'mailto:bob@example.org', sign_in: 'guest' });
+  await click('user-actions', 'erase-user', 'understood', 'confirm-erase');
+  const request = 'DELETE /api/people/mailto%3Abob%40example.org';
+  await server.received(request);
+  expect(server.queries.get(request)).toEqual({});
 });
 
 async function chooseBobbie(): Promise<void> {

@@ -2806,6 +2806,7 @@ export const portal: PortalTexts = {
     description: 'Les personnes qui ont un compte et celles qui se sont connectées par authentification unique.',
     invitePeople: 'Inviter des personnes',
     search: 'Rechercher par nom, e-mail ou rôle',
+    searchHint: 'La recherche trouve aussi les invités et les utilisateurs de plateformes d’apprentissage et d’applications, par nom ou identifiant.',
     count: people,
     none: 'Aucun utilisateur pour l’instant',
     noneHint:
@@ -2814,7 +2815,9 @@ export const portal: PortalTexts = {
     noMatchHint: 'Les personnes qui n’ont pas encore accepté figurent sous «\u00a0Invitations\u00a0».',
     columns: { name: 'Nom', email: 'E-mail', role: 'Rôle', signIn: 'Connexion' },
     you: 'Vous',
-    signIn: { password: 'Mot de passe', provider: 'Authentification unique', none: 'Compte supprimé' },
+    unverified: 'Nom non vérifié',
+    linked: 'Associé',
+    signIn: { password: 'Mot de passe', provider: 'Authentification unique', none: 'Compte supprimé', application: 'Application', guest: 'Invité' },
     actions: (name) => `Actions pour ${name}`,
     cancel: 'Annuler',
     role: {
@@ -2871,6 +2874,7 @@ export const portal: PortalTexts = {
         'Les enregistrements protégés pour raisons légales resteront inchangés jusqu’à la levée de la protection.',
       ],
       returns: 'Elle pourra toujours se connecter par authentification unique, et repartira alors de zéro.',
+      linked: 'Tous les utilisateurs associés à celui-ci sont aussi effacés, y compris celui avec lequel la personne continue.',
       understood: 'Je comprends que cette action est irréversible',
       done: (name) => `Les données ${de(name)} ont été effacées.`,
     },
