@@ -39,7 +39,7 @@ pub struct SlidesInfo {
     pub pages: u16,
     /// The number of pages that have been added.
     pub ready: u16,
-    /// The current page, while the deck is shown.
+    /// The current page, while the deck is shown. Absent for those who may not read that page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub current: Option<SlideInfo>,
     /// The id of the participant who last showed the deck or turned a page.

@@ -203,6 +203,11 @@ impl Whiteboards {
             let mut open = self.0.open.lock();
             // If the whiteboard is not open any more, it has just been deleted, so there is nothing to draw on.
             let Some(open) = open.get_mut(&whiteboard) else { return Ok(()) };
+            let deck = state.whiteboard(meeting, whiteboard);
+            let is_visible = |page| deck.is_some_and(|deck| state.is_page_visible_to(deck, page, Some(from), false));
+            if !elements.iter().all(|element| open.live.pages_changed_by(element).all(is_visible)) {
+                return Err(DrawError::HiddenPage);
+            }
             if open.live.grows_by(&elements) {
                 // Refuse here, because clients see an element a second before it reaches the directory.
                 state.check_new_content(meeting).map_err(DrawError::Rejected)?;

@@ -442,6 +442,7 @@ where
         if missed {
             let state = self.app.directory().read_local();
             self.session.roster = self.subscription.as_ref().and_then(|updates| updates.roster(&state, me, None));
+            self.review_pages();
             return self.session.handle_reset(&state);
         }
         for update in updates {

@@ -1,5 +1,7 @@
 //! Slides: adding pages, presenting them, and who may read which.
 
+mod audience;
+
 use std::sync::atomic::Ordering;
 
 use axum::http::{HeaderValue, StatusCode};
@@ -33,7 +35,7 @@ fn outcome(answer: &Answer) -> (u16, String) {
 }
 
 async fn meeting(world: &World) -> String {
-    let new = json!({"meeting_name": "Lecture", "meeting_type": "instant", "features": {"whiteboard_enabled": true}});
+    let new = json!({"meeting_name": "Lecture", "meeting_type": "instant", "features": {"whiteboard_enabled": true, "breakout_rooms_enabled": true}});
     world.meeting(&world.token("host"), &new).await
 }
 

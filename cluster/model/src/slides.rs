@@ -1,10 +1,10 @@
 //! Slides. A deck is a whiteboard with pages under its drawings, and each page is a pair of image files.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::{FileId, ParticipantId, UserId, WhiteboardId};
+use super::{FileId, ParticipantId, RoomId, Timestamp, UserId, WhiteboardId};
 
 /// The maximum number of pages in a deck.
 pub const SLIDES_MAX: u16 = 200;
@@ -18,6 +18,9 @@ pub const SLIDE_SIDE: u16 = 1_600;
 /// The distance from one page's top to the next, in whiteboard units. The gap keeps drawings off the other pages.
 pub const SLIDE_PITCH: u32 = 4_000;
 
+/// The maximum number of rooms in [`Slides::rooms`], over all pages. The record has to fit into one value of the store.
+const PAGE_ROOMS_MAX: usize = 800;
+
 /// The state of a deck. Pages are counted from 1.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Slides {
@@ -29,12 +32,47 @@ pub struct Slides {
     pub page: u16,
     /// The pages that have been shown in the occurrence that last used the deck. Attendees can read only these.
     pub shown: BTreeSet<u16>,
+    /// Those of the shown pages that the main room has not seen, each with the breakout rooms that have, and since when.
+    pub rooms: BTreeMap<u16, Vec<(RoomId, Timestamp)>>,
     /// Who last showed the deck or turned a page. Their consent decides whether the page is recorded and streamed.
     pub presenter: Option<ParticipantId>,
     /// The user who added the deck. It is erased with them, even if someone else has renamed it.
     pub owner: Option<UserId>,
     /// Whether its owner was erased, so that only a hold keeps it.
     pub is_erased: bool,
+}
+
+impl Slides {
+    /// Whether a page has been shown in the main room, or in a breakout room that `is_own` accepts with the time of that.
+    pub fn was_shown(&self, page: u16, is_own: impl Fn(RoomId, Timestamp) -> bool) -> bool {
+        self.shown.contains(&page)
+            && self.rooms.get(&page).is_none_or(|rooms| rooms.iter().any(|(room, since)| is_own(*room, *since)))
+    }
+
+    /// Adds a room to the audience of a page; `None` is the main room. Returns whether the audience has grown.
+    pub fn show(&mut self, page: u16, room: Option<RoomId>, now: Timestamp) -> bool {
+        if self.was_shown(page, |other, _| Some(other) == room) {
+            return false;
+        }
+        self.shown.insert(page);
+        let Some(room) = room else {
+            self.rooms.remove(&page);
+            return true;
+        };
+        if self.rooms.values().map(Vec::len).sum::<usize>() >= PAGE_ROOMS_MAX
+            && let Some(longest) = self.rooms.values_mut().max_by_key(|rooms| rooms.len())
+        {
+            longest.remove(0);
+        }
+        self.rooms.entry(page).or_default().push((room, now));
+        true
+    }
+
+    /// Makes all pages private again.
+    pub fn clear_audience(&mut self) {
+        self.shown.clear();
+        self.rooms.clear();
+    }
 }
 
 /// A page of a deck.

@@ -9,6 +9,7 @@ use plenary_directory::state::State;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use super::view::is_visible_in_call;
 use super::{DrawError, Whiteboards, now};
 use crate::room_bus::Element;
 
@@ -55,6 +56,25 @@ struct Seen {
     known: BTreeSet<u32>,
     /// The hashes in `known` that this node does not have. `None` if `known` was empty.
     unknown: Option<Vec<u32>>,
+    /// The pages of a deck that have elements, and that the client may not read.
+    hidden: BTreeSet<u16>,
+    /// The changes up to this one are sent a second time, but only for these pages, which were hidden the first time.
+    withheld: (u64, BTreeSet<u16>),
+}
+
+impl Seen {
+    fn new(id: WhiteboardId, complete_at: u64, known: BTreeSet<u32>, unknown: Option<Vec<u32>>) -> Self {
+        let (hidden, withheld) = (BTreeSet::new(), (0, BTreeSet::new()));
+        Self { id, change: 0, is_new: true, complete_at, known, unknown, hidden, withheld }
+    }
+
+    /// Sets the hidden pages. If a page is no longer among them, the client gets its elements next.
+    fn hide(&mut self, pages: BTreeSet<u16>) {
+        let before = std::mem::replace(&mut self.hidden, pages);
+        if !before.is_subset(&self.hidden) {
+            self.withheld = (std::mem::take(&mut self.change), before);
+        }
+    }
 }
 
 impl OpenWhiteboards {
@@ -76,7 +96,7 @@ impl OpenWhiteboards {
         let Some(open) = open.get_mut(&id) else { return };
         open.clients.insert(self.key, Arc::clone(&self.wake));
         let unknown = (!known.is_empty()).then(|| open.live.unknown(&known));
-        self.open.push(Seen { id, change: 0, is_new: true, complete_at: open.live.last_change(), known, unknown });
+        self.open.push(Seen::new(id, open.live.last_change(), known, unknown));
         self.wake.notify_one();
     }
 
@@ -100,6 +120,13 @@ impl OpenWhiteboards {
         self.whiteboards.draw(state, meeting, from, whiteboard, elements, self.key)
     }
 
+    /// Looks for pages that the client may read now, after a turn or a change of its room or role.
+    pub(crate) fn review_pages(&self) {
+        if self.open.iter().any(|seen| !seen.hidden.is_empty()) {
+            self.wake.notify_one();
+        }
+    }
+
     /// Waits until there are changes and the rate limit allows sending them.
     pub(crate) async fn changed(&self) {
         tokio::time::sleep_until(self.next_at).await;
@@ -107,20 +134,30 @@ impl OpenWhiteboards {
     }
 
     /// The next pushes, as JSON without their frames. Closes whiteboards that the client may no longer see.
-    pub(crate) fn take_news(&mut self, may_see: impl Fn(WhiteboardId) -> bool) -> Vec<Arc<str>> {
+    pub(crate) fn take_news(&mut self, state: &State, meeting: MeetingId, me: ParticipantId) -> Vec<Arc<str>> {
+        let may_see = |id| state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(state, one, me));
         let hidden: Vec<WhiteboardId> = self.open.iter().map(|seen| seen.id).filter(|id| !may_see(*id)).collect();
         hidden.into_iter().for_each(|id| self.close(id));
         let mut news = Vec::new();
         let (whiteboards, mut is_complete) = (self.whiteboards.0.open.lock(), true);
         self.open.retain_mut(|seen| {
             // Clients learn about deletions from the list of whiteboards.
-            let Some(open) = whiteboards.get(&seen.id) else { return false };
+            let Some((open, deck)) = whiteboards.get(&seen.id).zip(state.whiteboard(meeting, seen.id)) else {
+                return false;
+            };
+            seen.hide(
+                open.live.pages().filter(|page| !state.is_page_visible_to(deck, *page, Some(me), false)).collect(),
+            );
+            let is_due = |(change, page, _): &(u64, Option<u16>, &Element)| {
+                let is_among = |pages: &BTreeSet<u16>| page.is_some_and(|page| pages.contains(&page));
+                !is_among(&seen.hidden) && (*change > seen.withheld.0 || is_among(&seen.withheld.1))
+            };
             let everything = seen.is_new || seen.change < seen.complete_at;
             let mut elements = String::new();
             let client = Some(self.key).filter(|_| !everything);
-            let mut changes = open.live.changes_since(seen.change, client, &seen.known).peekable();
+            let mut changes = open.live.changes_since(seen.change, client, &seen.known).filter(is_due).peekable();
             while elements.len() < MESSAGE_BYTES
-                && let Some((change, element)) = changes.next()
+                && let Some((change, _, element)) = changes.next()
             {
                 if !elements.is_empty() {
                     elements.push(',');
@@ -136,7 +173,7 @@ impl OpenWhiteboards {
                 seen.known = BTreeSet::new();
             }
             if !elements.is_empty() || seen.is_new {
-                let checksum = (!has_more).then(|| open.live.checksum());
+                let checksum = (!has_more).then(|| open.live.checksum(&seen.hidden));
                 news.push(message(seen, &elements, checksum));
                 (seen.is_new, seen.unknown) = (false, None);
             }
@@ -189,7 +226,7 @@ mod tests {
     #[test]
     fn notifications_are_as_documented() {
         let id = WhiteboardId::from_uuid(Uuid::nil());
-        let mut seen = Seen { id, change: 0, is_new: true, complete_at: 0, known: BTreeSet::new(), unknown: None };
+        let mut seen = Seen::new(id, 0, BTreeSet::new(), None);
         let mut drawing = Drawing {
             whiteboard: id.to_string(),
             reset: true,

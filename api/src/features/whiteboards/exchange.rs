@@ -111,7 +111,7 @@ mod tests {
     }
 
     fn checksum(node: &Whiteboards) -> u32 {
-        node.0.open.lock()[&WHITEBOARD].live.checksum()
+        node.0.open.lock()[&WHITEBOARD].live.checksum(&[].into())
     }
 
     #[tokio::test]

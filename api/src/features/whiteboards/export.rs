@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use super::picture::{self, Bounds, Font, Resources, bounds_of};
-use super::slides::Page;
+use super::slides::{Page, page_of};
 use super::stacking::DEFAULT_INDEX;
 use crate::http::assets;
 use crate::http::streamed::{Part, Parts, parts};
@@ -66,18 +66,24 @@ impl Export {
         Self::of_page(state, viewer, id, None)
     }
 
-    /// Like [`Self::new`], for one page of a deck. The default is the page that was last shown, or else the first.
+    /// Like [`Self::new`], for one page of a deck. The default is the page that was last shown, or else the first that
+    /// the viewer may read.
     pub(crate) fn of_page(state: Arc<State>, viewer: &Viewer, id: WhiteboardId, number: Option<u16>) -> Self {
         let (mut order, mut images) = (Vec::new(), BTreeMap::new());
-        let page = state.whiteboard(viewer.meeting, id).and_then(|deck| {
-            let latest = deck.slides.as_ref()?.page.max(1);
-            Page::readable(&state, viewer, deck, number.unwrap_or(latest), SlideSize::Small)
+        let deck = state.whiteboard(viewer.meeting, id).and_then(|deck| Some((deck, deck.slides.as_deref()?)));
+        let page = deck.and_then(|(deck, slides)| {
+            let readable = |number| Page::readable(&state, viewer, deck, number, SlideSize::Small);
+            number.map_or_else(|| once(slides.page).chain(1..=slides.ready).find_map(readable), readable)
         });
+        let is_on_page = |json: &str| {
+            page.is_some_and(|page| {
+                page_of(json) == page.number && bounds_of(json).and_then(|own| own.within(page.bounds())).is_some()
+            })
+        };
         images.extend(page.and_then(|page| Some((page.file.id.to_string(), Image::new(page.file, page.object)?))));
-        let page: Option<(Arc<str>, Bounds)> = page.map(|page| (page.element().to_string().into(), page.bounds()));
         for (element, stored) in state.elements(id) {
             let Some(json) = Element::from_stored(element, stored).and_then(|element| element.json) else { continue };
-            if page.as_ref().is_some_and(|(_, page)| bounds_of(&json).and_then(|own| own.within(*page)).is_none()) {
+            if deck.is_some() && !is_on_page(&json) {
                 continue;
             }
             let References { index, file_id } = serde_json::from_str(&json).unwrap_or_default();
@@ -86,6 +92,7 @@ impl Export {
             images.extend(file_id.as_str().and_then(|file| Some((file.to_owned(), image(&state, viewer, file)?))));
         }
         order.sort_unstable();
+        let page = page.map(|page| (page.element().to_string().into(), page.bounds()));
         let name = state.whiteboard(viewer.meeting, id).map(|one| one.name.clone()).unwrap_or_default();
         Self { state, id, name, page, elements: order.into_iter().map(|(_, element)| element).collect(), images }
     }

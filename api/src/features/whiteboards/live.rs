@@ -11,6 +11,7 @@ use plenary_directory::model::{ElementId, MeetingId, WhiteboardId};
 use plenary_directory::state::{DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, Rejection, State, WHITEBOARD_ELEMENTS_MAX};
 use tokio::time::Instant;
 
+use super::slides::page_of;
 use super::stacking::{DEFAULT_INDEX, Top};
 use crate::room_bus::Element;
 
@@ -48,6 +49,8 @@ pub(crate) enum DrawError {
     Version(usize),
     /// The open whiteboards of the meeting's creator have used up their share of the memory.
     NoMemory,
+    /// An element is on a page that the client may not read.
+    HiddenPage,
     /// The directory takes no new content for this meeting.
     Rejected(Rejection),
 }
@@ -74,7 +77,9 @@ pub(super) struct LiveWhiteboard {
     /// The number of elements that are not deleted, and their size in JSON.
     count: usize,
     bytes: usize,
-    checksum: u32,
+    /// The checksum of each page that has had elements. Those without a page are under `None`.
+    checksums: BTreeMap<Option<u16>, u32>,
+    is_deck: bool,
     top: Top,
     /// The elements that the directory does not have yet, each with the time when this node must store it.
     unstored: BTreeMap<ElementId, Instant>,
@@ -87,6 +92,8 @@ struct LiveElement {
     element: Element,
     /// See [`Element::hash`].
     hash: u32,
+    /// `None` if the whiteboard is no deck, or the element is deleted.
+    page: Option<u16>,
     change: u64,
     /// The client that drew this version, and so does not need to receive it.
     drawn_by: Option<u64>,
@@ -103,7 +110,8 @@ impl LiveElement {
 impl LiveWhiteboard {
     /// Reads a whiteboard from the directory.
     pub(super) fn load(state: &State, meeting: MeetingId, id: WhiteboardId, now: Instant) -> Self {
-        let mut new = Self::empty(meeting, id);
+        let is_deck = state.whiteboard(meeting, id).is_some_and(|one| one.slides.is_some());
+        let mut new = Self { is_deck, ..Self::empty(meeting, id) };
         new.follow(state, now);
         new
     }
@@ -117,7 +125,8 @@ impl LiveWhiteboard {
             last_change: 0,
             count: 0,
             bytes: 0,
-            checksum: 0,
+            checksums: BTreeMap::new(),
+            is_deck: false,
             top: Top::default(),
             unstored: BTreeMap::new(),
             revision: 0,
@@ -170,6 +179,20 @@ impl LiveWhiteboard {
     pub(super) fn grows_by(&self, elements: &[Element]) -> bool {
         let size = |element: &Element| element.json.as_ref().map_or(0, |json| json.len());
         elements.iter().any(|one| self.elements.get(&one.id).is_none_or(|known| size(one) > size(&known.element)))
+    }
+
+    fn page_of(&self, element: &Element) -> Option<u16> {
+        element.json.as_deref().filter(|_| self.is_deck).map(page_of)
+    }
+
+    /// The pages that a new version of an element changes: the one that it is on, and the one that it was on.
+    pub(super) fn pages_changed_by(&self, element: &Element) -> impl Iterator<Item = u16> {
+        self.page_of(element).into_iter().chain(self.elements.get(&element.id).and_then(|known| known.page))
+    }
+
+    /// The pages that have had elements.
+    pub(super) fn pages(&self) -> impl Iterator<Item = u16> {
+        self.checksums.keys().flatten().copied()
     }
 
     /// Applies a client's elements, either all or none. Returns the ones that were newer than the known versions.
@@ -250,7 +273,7 @@ impl LiveWhiteboard {
             if origin != Origin::Directory {
                 element.inherit(&known.element);
             }
-            self.checksum = self.checksum.wrapping_sub(known.share());
+            self.checksums.entry(known.page).and_modify(|sum| *sum = sum.wrapping_sub(known.share()));
             self.count -= usize::from(known.element.json.is_some());
             self.bytes -= known.element.json.as_ref().map_or(0, |json| json.len());
             self.changes.remove(&known.change);
@@ -261,8 +284,9 @@ impl LiveWhiteboard {
         self.last_change += 1;
         let drawn_by = if let Origin::Client(client) = origin { Some(client) } else { None };
         let (id, hash, change) = (element.id.clone(), element.hash(), self.last_change);
-        let new = LiveElement { element, hash, change, drawn_by };
-        self.checksum = self.checksum.wrapping_add(new.share());
+        let new = LiveElement { page: self.page_of(&element), element, hash, change, drawn_by };
+        let sum = self.checksums.entry(new.page).or_default();
+        *sum = sum.wrapping_add(new.share());
         self.count += usize::from(new.element.json.is_some());
         self.bytes += new.element.json.as_ref().map_or(0, |json| json.len());
         self.changes.insert(change, id.clone());
@@ -292,18 +316,18 @@ impl LiveWhiteboard {
         !self.unstored.is_empty()
     }
 
-    /// The elements changed after change `seen`, oldest first, each with its change number. Omits versions drawn by
-    /// `client` and versions with a `known` hash.
+    /// The elements changed after change `seen`, oldest first, each with its change number and its page. Omits versions
+    /// drawn by `client` and versions with a `known` hash.
     pub(super) fn changes_since(
         &self,
         seen: u64,
         client: Option<u64>,
         known: &BTreeSet<u32>,
-    ) -> impl Iterator<Item = (u64, &Element)> {
+    ) -> impl Iterator<Item = (u64, Option<u16>, &Element)> {
         let changes = self.changes.range(seen + 1..).filter_map(|(change, id)| Some((*change, self.elements.get(id)?)));
         let is_news =
             move |one: &LiveElement| (client.is_none() || one.drawn_by != client) && !known.contains(&one.hash);
-        changes.filter(move |(_, one)| is_news(one)).map(|(change, one)| (change, &one.element))
+        changes.filter(move |(_, one)| is_news(one)).map(|(change, one)| (change, one.page, &one.element))
     }
 
     /// The hashes that match no current element version on this node.
@@ -332,8 +356,10 @@ impl LiveWhiteboard {
         self.last_change
     }
 
-    pub(super) const fn checksum(&self) -> u32 {
-        self.checksum
+    /// The checksum of the elements that are not on one of the `hidden` pages.
+    pub(super) fn checksum(&self, hidden: &BTreeSet<u16>) -> u32 {
+        let visible = self.checksums.iter().filter(|(page, _)| page.is_none_or(|page| !hidden.contains(&page)));
+        visible.fold(0, |all, (_, sum)| all.wrapping_add(*sum))
     }
 }
 
@@ -462,7 +488,7 @@ mod tests {
         let seen = |client, known: &[Element]| -> Vec<String> {
             let known = known.iter().map(Element::hash).collect();
             let changes = live.changes_since(0, client, &known);
-            changes.map(|(_, one)| format!("{} {}", one.id, one.version.number)).collect()
+            changes.map(|(_, _, one)| format!("{} {}", one.id, one.version.number)).collect()
         };
         assert_eq!(seen(Some(1), &[]), ["2 1"]);
         assert_eq!(seen(Some(2), &[]), ["1 1", "0 3"]);

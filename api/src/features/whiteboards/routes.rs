@@ -95,7 +95,7 @@ async fn list(
         time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
     };
     let listed = state.whiteboards(request.id).filter(is_visible).filter(is_in_time);
-    let whiteboards = listed.map(|one| whiteboard_info(&state, one)).collect();
+    let whiteboards = listed.map(|one| whiteboard_info(&state, one, viewer.participant, viewer.is_host)).collect();
     Ok(ApiResponse::new(state.revision(), WhiteboardList { whiteboards }))
 }
 
@@ -105,7 +105,8 @@ async fn read(
     consistency: Consistency,
 ) -> Result<ApiResponse<WhiteboardView>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
-    Ok(ApiResponse::new(state.revision(), WhiteboardView::new(&state, find(&request, &state, id)?)))
+    let view = WhiteboardView::new(&state, &request.viewer(&state), find(&request, &state, id)?);
+    Ok(ApiResponse::new(state.revision(), view))
 }
 
 async fn create(
@@ -241,7 +242,8 @@ pub(super) fn respond(
     id: WhiteboardId,
 ) -> ApiResponse<Option<WhiteboardView>> {
     let state = request.app.directory().read_local();
-    ApiResponse::new(revision, state.whiteboard(request.id, id).map(|one| WhiteboardView::new(&state, one)))
+    let view = |one| WhiteboardView::new(&state, &request.viewer(&state), one);
+    ApiResponse::new(revision, state.whiteboard(request.id, id).map(view))
 }
 
 async fn export(

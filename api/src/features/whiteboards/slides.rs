@@ -2,7 +2,7 @@
 //!
 //! The presenter's browser renders the document, and uploads each page as images. The pages are files and not elements,
 //! so nobody who draws can move them or learn of those that were not shown. People draw on a page at its place on the
-//! whiteboard, where the pages lie one below the other.
+//! whiteboard, where the pages lie one below the other. A drawing has the audience of its page ([`page_of`]).
 
 pub(crate) mod cache;
 pub(crate) mod routes;
@@ -10,9 +10,12 @@ mod upload;
 
 use axum::body::Bytes;
 use futures_util::TryStreamExt;
-use plenary_directory::model::{FileInfo, SLIDE_PITCH, Slide, SlideSize, StoredObject, Whiteboard, WhiteboardId};
+use plenary_directory::model::{
+    FileInfo, SLIDE_PITCH, SLIDE_SIDE, SLIDES_MAX, Slide, SlideSize, StoredObject, Whiteboard, WhiteboardId,
+};
 use plenary_directory::state::{State, Viewer};
 use plenary_protocol::SlideInfo;
+use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::picture::{Bounds, Point};
@@ -43,7 +46,7 @@ impl<'s> Page<'s> {
         Self::find(state, deck, slides.page, SlideSize::Small)
     }
 
-    /// A page of a deck that the viewer sees. Only those who may present it can read a page before it was shown.
+    /// A page of a deck that the viewer sees, if they are in its audience.
     pub(super) fn readable(
         state: &'s State,
         viewer: &Viewer,
@@ -51,7 +54,7 @@ impl<'s> Page<'s> {
         number: u16,
         size: SlideSize,
     ) -> Option<Self> {
-        let is_readable = deck.slides.as_ref()?.shown.contains(&number) || may_present(state, viewer, deck);
+        let is_readable = state.is_page_visible_to(deck, number, viewer.participant, viewer.is_host);
         Self::find(state, deck, number, size).filter(|_| is_readable)
     }
 
@@ -94,6 +97,19 @@ impl<'s> Page<'s> {
     }
 }
 
+/// The page that an element in JSON belongs to: the nearest to its `y`.
+pub(super) fn page_of(json: &str) -> u16 {
+    #[derive(Deserialize)]
+    struct Placed {
+        y: f64,
+    }
+    let y = serde_json::from_str(json).map_or(0.0, |Placed { y }| y);
+    let above = ((y - f64::from(SLIDE_SIDE / 2)) / f64::from(SLIDE_PITCH)).round();
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast saturates")]
+    let above = above as u16;
+    above.min(SLIDES_MAX - 1) + 1
+}
+
 /// Whether the viewer may add, read and show all pages of a deck. Hosts may even if they have never joined.
 pub(super) fn may_present(state: &State, viewer: &Viewer, deck: &Whiteboard) -> bool {
     viewer.is_host || viewer.participant.is_some_and(|me| state.may_present(deck, me))
@@ -104,4 +120,19 @@ pub(super) async fn read_image(storage: &dyn Storage, object: &StoredObject) -> 
     let content = storage.read(object.clone(), 0..object.size).await?;
     let parts: Vec<Bytes> = content.try_collect().await.map_err(StorageError::Interrupted)?;
     Ok(parts.concat().into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_element_belongs_to_the_nearest_page() {
+        for (y, page) in
+            [(-1e99, 1), (0.0, 1), (2_799.0, 1), (2_801.0, 2), (5_600.0, 2), (8_000.0, 3), (1e99, SLIDES_MAX)]
+        {
+            assert_eq!(page_of(&json!({"y": y}).to_string()), page, "{y}");
+        }
+        assert_eq!(["{}", r#"{"y":"low"}"#].map(page_of), [1; 2]);
+    }
 }

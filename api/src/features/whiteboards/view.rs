@@ -17,11 +17,17 @@ pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: Par
 pub(crate) fn whiteboards_of(state: &State, meeting: MeetingId, me: ParticipantId) -> Vec<WhiteboardInfo> {
     let is_enabled = state.meeting(meeting).is_some_and(|record| record.features.whiteboard_enabled);
     let is_visible = |one: &&Whiteboard| is_enabled && is_visible_in_call(state, one, me);
-    state.whiteboards(meeting).filter(is_visible).map(|one| whiteboard_info(state, one)).collect()
+    state.whiteboards(meeting).filter(is_visible).map(|one| whiteboard_info(state, one, Some(me), false)).collect()
 }
 
-/// A whiteboard as clients receive it.
-pub(crate) fn whiteboard_info(state: &State, whiteboard: &Whiteboard) -> WhiteboardInfo {
+/// A whiteboard as a reader receives it.
+pub(crate) fn whiteboard_info(
+    state: &State,
+    whiteboard: &Whiteboard,
+    reader: Option<ParticipantId>,
+    is_host: bool,
+) -> WhiteboardInfo {
+    let is_visible = |page: &Page<'_>| state.is_page_visible_to(whiteboard, page.number, reader, is_host);
     WhiteboardInfo {
         id: whiteboard.id.to_string(),
         name: whiteboard.name.clone(),
@@ -33,7 +39,7 @@ pub(crate) fn whiteboard_info(state: &State, whiteboard: &Whiteboard) -> Whitebo
         slides: whiteboard.slides.as_ref().map(|slides| SlidesInfo {
             pages: slides.pages,
             ready: slides.ready,
-            current: Page::current(state, whiteboard).map(Page::info),
+            current: Page::current(state, whiteboard).filter(is_visible).map(Page::info),
             presenter: slides.presenter.map(|presenter| presenter.to_string()),
         }),
     }
@@ -61,8 +67,9 @@ pub(crate) struct WhiteboardView {
 }
 
 impl WhiteboardView {
-    pub(super) fn new(state: &State, whiteboard: &Whiteboard) -> Self {
+    pub(super) fn new(state: &State, viewer: &Viewer, whiteboard: &Whiteboard) -> Self {
         let elements = state.whiteboard_size(whiteboard.id).elements;
-        Self { info: whiteboard_info(state, whiteboard), elements, max_elements: WHITEBOARD_ELEMENTS_MAX }
+        let info = whiteboard_info(state, whiteboard, viewer.participant, viewer.is_host);
+        Self { info, elements, max_elements: WHITEBOARD_ELEMENTS_MAX }
     }
 }

@@ -110,6 +110,7 @@ where
                     if let Some((meeting, me, _)) = self.opened {
                         let lists = lists_of(&self.app.directory().read_local(), meeting, me, self.session.is_host());
                         self.session.handle_lists(lists);
+                        self.review_pages();
                     }
                 }
                 Output::Activities(changed) => {

@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::{Connection, now};
 use crate::features::whiteboards::view::is_visible_in_call;
-use crate::features::whiteboards::{DrawError, Held, OPEN_MAX, OpenError, Whiteboards};
+use crate::features::whiteboards::{DrawError, Held, OPEN_MAX, OpenError, OpenWhiteboards, Whiteboards};
 use crate::room_bus::{NoticeContent, RoomNotice};
 use crate::signalling::pace::CHANGE;
 use crate::signalling::session::{WhiteboardRequest, whiteboard_not_found};
@@ -121,8 +121,12 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     pub(super) fn drawn(&mut self) {
         let (Some(open), Some((meeting, me, _))) = (&mut self.whiteboards, self.session.identity()) else { return };
         let state = self.app.directory().read_local();
-        let may_see = |id| state.whiteboard(meeting, id).is_some_and(|one| is_visible_in_call(&state, one, me));
-        self.session.handle_drawings(open.take_news(may_see));
+        self.session.handle_drawings(open.take_news(&state, meeting, me));
+    }
+
+    /// Has the drawings sent on the pages that the client has come to see.
+    pub(super) fn review_pages(&self) {
+        self.whiteboards.iter().for_each(OpenWhiteboards::review_pages);
     }
 }
 
@@ -156,6 +160,9 @@ fn refused(fault: DrawError) -> ProtocolError {
             full("the whiteboards of this meeting are too large in total: delete something on one of them")
         }
         DrawError::NoMemory => no_memory(),
+        DrawError::HiddenPage => {
+            error(ErrorCode::AccessDenied, "an element is on a page that was not shown to you: draw on another page")
+        }
         DrawError::Rejected(rejection) => rejected(rejection),
         DrawError::Version(index) => {
             let path = format!("elements.{index}.version");

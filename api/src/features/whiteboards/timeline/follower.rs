@@ -16,7 +16,7 @@ use serde_json::Value;
 use super::{Change, Line, View};
 use crate::features::whiteboards::export::IMAGE_TYPES;
 use crate::features::whiteboards::picture::{Bounds, bounds_of};
-use crate::features::whiteboards::slides::Page;
+use crate::features::whiteboards::slides::{Page, page_of};
 use crate::room_bus::Element;
 
 /// How many bytes can be recorded at once: a full whiteboard. Beyond this, changes wait, and an element that changes
@@ -78,8 +78,10 @@ struct RecordedElement {
     revision: u64,
     /// The author, followed by the editors.
     people: Vec<ParticipantId>,
-    /// `None` if the element can't be drawn, in which case it is not in the timeline.
+    /// `None` if the element can't be drawn or waits for its page, in which case it is not in the timeline.
     bounds: Option<Bounds>,
+    /// Its page, if that was not the current one. The recording's audience gets a drawing only together with its page.
+    waits_for: Option<u16>,
     image: Option<FileId>,
 }
 
@@ -128,8 +130,11 @@ impl Follower {
             }
             stays
         });
+        let page = slide.map(|(page, _)| page.number);
         let is_new = |(element, stored): &(&ElementId, &WhiteboardElement)| {
-            !stored.is_deleted() && recorded.elements.get(*element).is_none_or(|one| one.revision != stored.revision)
+            let is_due =
+                |one: &RecordedElement| one.revision != stored.revision || page.is_some() && one.waits_for == page;
+            !stored.is_deleted() && recorded.elements.get(*element).is_none_or(is_due)
         };
         let mut new: Vec<_> = state.elements(id).filter(is_new).collect();
         new.sort_by_key(|(_, stored)| stored.revision);
@@ -140,8 +145,8 @@ impl Follower {
                 break;
             }
             let before = changes.lines.len();
-            changed =
-                recorded.draw(element, stored, people, &mut changes).into_iter().chain(changed).reduce(Bounds::with);
+            let drawn = recorded.draw(element, stored, people, page, &mut changes);
+            changed = drawn.into_iter().chain(changed).reduce(Bounds::with);
             self.budget.used += changes.lines[before..].iter().map(|(_, line)| line.len() as u64).sum::<u64>();
         }
         match slide {
@@ -173,19 +178,22 @@ impl Follower {
 }
 
 impl Recorded {
-    /// Records a version of an element, and returns its bounds.
+    /// Records a version of an element, and returns its bounds. `page` is the current page of a deck.
     fn draw(
         &mut self,
         id: &ElementId,
         stored: &WhiteboardElement,
         people: Vec<ParticipantId>,
+        page: Option<u16>,
         changes: &mut Changes,
     ) -> Option<Bounds> {
         let json = Element::from_stored(id, stored).and_then(|element| element.json);
+        let waits_for = page.and_then(|current| json.as_deref().map(page_of).filter(|own| *own != current));
+        let json = json.filter(|_| waits_for.is_none());
         let drawable = json.and_then(|json| Some((bounds_of(&json)?, serde_json::from_str::<Value>(&json).ok()?)));
         let bounds = drawable.as_ref().map(|(bounds, _)| *bounds);
         let image = drawable.as_ref().and_then(|(_, element)| element["fileId"].as_str()?.parse().ok());
-        let new = RecordedElement { revision: stored.revision, people: people.clone(), bounds, image };
+        let new = RecordedElement { revision: stored.revision, people: people.clone(), bounds, waits_for, image };
         match (drawable, self.elements.insert(id.clone(), new)) {
             (Some((_, element)), _) => changes.push(people, Change::Draw { element }),
             (None, Some(before)) => changes.remove(id, &before),

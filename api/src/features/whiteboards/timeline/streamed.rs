@@ -11,7 +11,7 @@ use serde_json::Value;
 
 use super::follower::people_of;
 use super::{Change, Replay, View};
-use crate::features::whiteboards::slides::{Page, read_image};
+use crate::features::whiteboards::slides::{Page, page_of, read_image};
 use crate::ports::storage::{Storage, StorageError};
 use crate::room_bus::Element;
 
@@ -22,6 +22,7 @@ pub struct StreamedSlide {
     /// The page's image.
     pub object: StoredObject,
     file: FileInfo,
+    number: u16,
     page: Value,
     view: View,
     drawings: Vec<(ElementId, WhiteboardElement)>,
@@ -42,6 +43,7 @@ impl StreamedSlide {
             presenter,
             object: page.object.clone(),
             file: page.file.clone(),
+            number: page.number,
             page: page.element(),
             view: View::of(page.bounds()),
             drawings: drawings.map(|(id, stored)| (id.clone(), stored.clone())).collect(),
@@ -62,6 +64,7 @@ impl StreamedSlide {
         let (id, media_type) = (self.file.id.to_string(), self.file.media_type.clone());
         let image = Change::Image { id, media_type, data: BASE64_STANDARD.encode(image) };
         let drawings = self.drawings.iter().filter_map(|(id, stored)| Element::from_stored(id, stored)?.json);
+        let drawings = drawings.filter(|json| page_of(json) == self.number);
         let elements = once(self.page.clone()).chain(drawings.filter_map(|json| serde_json::from_str(&json).ok()));
         let changes = elements.map(|element| Change::Draw { element }).chain([image, Change::View(self.view)]);
         let mut replay = Replay::new(std::io::empty(), accepts_image);

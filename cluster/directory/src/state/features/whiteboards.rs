@@ -299,8 +299,8 @@ impl State {
         self.whiteboards.prefixed(&meeting, None).map(|(_, whiteboard)| &**whiteboard)
     }
 
-    /// Whether a reader may see a whiteboard. `reader` is `None` for users who have never joined. A deck that was never
-    /// shown is only for those who may present it.
+    /// Whether a reader may see a whiteboard. `reader` is `None` for users who have never joined. A deck is only for
+    /// those who may read one of its pages.
     #[must_use]
     pub fn is_whiteboard_visible_to(
         &self,
@@ -309,8 +309,10 @@ impl State {
         is_host: bool,
     ) -> bool {
         let has_been_in = |room| reader.is_some_and(|reader| self.may_read_room(whiteboard.meeting, reader, room));
-        let is_released = whiteboard.slides.as_ref().is_none_or(|slides| slides.page > 0)
-            || reader.is_some_and(|reader| self.may_present(whiteboard, reader));
+        let is_visible = |page| self.is_page_visible_to(whiteboard, page, reader, is_host);
+        // Those who may present read the first page even before it exists.
+        let is_released =
+            whiteboard.slides.as_ref().is_none_or(|slides| slides.shown.iter().copied().chain([1]).any(is_visible));
         is_host || is_released && whiteboard.room.filter(|_| whiteboard.is_private).is_none_or(has_been_in)
     }
 

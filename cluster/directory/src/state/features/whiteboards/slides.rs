@@ -1,12 +1,11 @@
 //! Slides: whiteboards with pages under their drawings. `api/adr/0030-slides.md` gives the reasons.
 //!
 //! Pages are added in order and never change. Those who may present can read all of them; everyone else can read only
-//! those that have been shown in the occurrence that last used the deck.
+//! those that have been shown to them in the occurrence that last used the deck: see [`State::is_page_visible_to`].
 
 #[cfg(test)]
 pub(crate) mod tests;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use uuid::Uuid;
@@ -27,6 +26,9 @@ use crate::state::{Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, S
 /// An upload announces only every this many pages, since each announcement wakes all sessions of the meeting.
 const ANNOUNCED_PAGES: u16 = 10;
 
+/// The first cluster version in which a page that is shown in a breakout room stays private for the other rooms.
+const PAGES_PER_ROOM_SINCE: u8 = 6;
+
 /// A page with its two uploaded images.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NewSlide {
@@ -40,7 +42,7 @@ pub struct NewSlide {
     pub large: Arc<StoredObject>,
 }
 
-struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased });
+struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased } since 6 { rooms });
 struct_layout!(Slide { width, height, text });
 struct_layout!(NewSlide { page, pages, slide, media_type, small, large });
 
@@ -70,6 +72,27 @@ impl State {
             check_admitted(one).is_ok()
                 && (has_role || deck.creator == Some(who) && self.check_presenting(deck.meeting, who).is_ok())
         })
+    }
+
+    /// The audience of a page and of all that is on it, among those whose periods include the deck. It consists of those
+    /// who may present, and of those to whom the page was shown: everyone if that was in the main room, and otherwise
+    /// those who have been in that breakout room since. `reader` is `None` for users who have never joined.
+    #[must_use]
+    pub fn is_page_visible_to(
+        &self,
+        deck: &Whiteboard,
+        page: u16,
+        reader: Option<ParticipantId>,
+        is_host: bool,
+    ) -> bool {
+        // A series keeps its rooms, so a visit can be from an earlier occurrence.
+        let has_been_in = |room, since| {
+            let mut visits = reader.into_iter().flat_map(|reader| self.room_visits_of(deck.meeting, reader));
+            visits.any(|visit| visit.room == room && visit.left_at.is_none_or(|left| left >= since))
+        };
+        is_host
+            || deck.slides.as_ref().is_some_and(|slides| slides.was_shown(page, has_been_in))
+            || reader.is_some_and(|reader| self.may_present(deck, reader))
     }
 
     /// One image of a page.
@@ -171,23 +194,26 @@ impl State {
     ) -> Result<Applied, Rejection> {
         let (old, slides) = self.deck_for(meeting, id, presenter)?;
         let continues = self.has_same_audience(old);
-        // The page at which another group stopped would give away the end.
-        let page = page.unwrap_or_else(|| if continues || old.is_shown { slides.page.max(1) } else { 1 });
-        if !(1..=slides.ready).contains(&page) {
-            return Err(WhiteboardRejection::NoSuchPage.into());
-        }
         // A turn from a phone must not take the slides out of a recording to which only the laptop has consented.
         let presenter = presenter.and_then(|id| self.participant(meeting, id)).map(|one| self.leading_device(one));
         let room = presenter.and_then(|one| one.room);
+        // The page at which another group stopped would give away the end.
+        let resumes = (continues || old.is_shown) && slides.was_shown(slides.page, |other, _| Some(other) == room);
+        let page = page.unwrap_or(if resumes { slides.page } else { 1 });
+        if !(1..=slides.ready).contains(&page) {
+            return Err(WhiteboardRejection::NoSuchPage.into());
+        }
         if !(opens || old.is_shown && old.room == room) {
             return Err(WhiteboardRejection::NotShown.into());
         }
         let mut slides = Slides { page, presenter: presenter.map(|one| one.id), ..slides.clone() };
         if !continues {
-            slides.shown.clear();
+            slides.clear_audience();
         }
+        let audience = room.filter(|_| self.cluster_version() >= PAGES_PER_ROOM_SINCE);
         // A new page is content of this occurrence, which those who attended only earlier ones don't get.
-        let changed_at = if slides.shown.insert(page) { self.time_of_change(meeting) } else { old.changed_at };
+        let changed_at =
+            if slides.show(page, audience, self.now) { self.time_of_change(meeting) } else { old.changed_at };
         let new = shown_in(Whiteboard { changed_at, ..with_slides(old, slides) }, room);
         self.check_change_of_room(old, &new)?;
         if new != *old {
@@ -209,7 +235,9 @@ impl State {
         let rehearsed = self.whiteboards(meeting).filter(|deck| !deck.is_shown && deck.hidden_at > since);
         let reset = rehearsed.filter_map(|deck| {
             let slides = deck.slides.as_deref().filter(|slides| slides.page > 0)?;
-            Some(with_slides(deck, Slides { page: 0, shown: BTreeSet::new(), presenter: None, ..slides.clone() }))
+            let mut slides = Slides { page: 0, presenter: None, ..slides.clone() };
+            slides.clear_audience();
+            Some(with_slides(deck, slides))
         });
         reset.collect::<Vec<Whiteboard>>().into_iter().for_each(|deck| self.put_whiteboard(deck));
     }
@@ -249,11 +277,12 @@ impl State {
     }
 
     pub(super) fn check_deck(&self, deck: &Whiteboard) -> Result<(), String> {
-        let Some(Slides { pages, ready, page, shown, .. }) = deck.slides.as_deref() else { return Ok(()) };
+        let Some(Slides { pages, ready, page, shown, rooms, .. }) = deck.slides.as_deref() else { return Ok(()) };
         let id = deck.id;
         ensure(ready <= pages && (1..=*ready).all(|page| self.slide(deck, page, SlideSize::Small).is_some()), || {
             format!("{id} has the pages that are ready")
         })?;
+        ensure(rooms.keys().all(|page| shown.contains(page)), || format!("{id} has rooms only for shown pages"))?;
         let has_current = if *page == 0 { !deck.is_shown && shown.is_empty() } else { shown.contains(page) };
         ensure(has_current && shown.iter().all(|page| (1..=*ready).contains(page)), || {
             format!("{id} has shown its current page, and only pages that are ready")

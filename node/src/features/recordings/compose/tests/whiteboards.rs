@@ -264,7 +264,9 @@ async fn a_timeline_has_only_the_slides_that_a_presenter_shows_while_they_agree(
     world.answer(CYD, ConsentAnswer::Agreed).await;
     assert_eq!(node.news().await, ["Page 3", "image"], "Ada's copy would be erased with her");
     let mut successor = Watch::new(&recorder, epoch, &now_ms);
-    assert_eq!(successor.news().await, ["clear", "peek 1", "Page 3", "image"]);
+    assert_eq!(successor.news().await, ["clear", "Page 3", "image"], "without the drawing on the first page");
+    world.turn(ADA, 1).await;
+    assert_eq!(successor.news().await, ["peek 1", "Page 1", "image"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,7 +1,9 @@
 //! Decks of slides.
 
 use super::NewSlide;
-use crate::model::{Permission, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, StorageQuota, Whiteboard, WhiteboardId};
+use crate::model::{
+    Permission, RoomId, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, Whiteboard, WhiteboardId,
+};
 use crate::state::features::moderation::tests::permissions::permit;
 use crate::state::tests::*;
 use crate::state::{RecordingRejection, ScheduleCommand, WhiteboardCommand, WhiteboardRejection};
@@ -239,6 +241,66 @@ fn a_turn_neither_shows_a_hidden_deck_nor_reaches_another_room() {
     assert_eq!(log.run(show(1, Some(1), Some(3), false)), not_shown);
     log.run(show(1, Some(1), None, true));
     assert_eq!(deck(&log).slides.as_ref().map(|slides| slides.page), Some(2), "it opens where it was");
+}
+
+/// The pages that a participant may read.
+fn pages_of(log: &Log, n: u128) -> Vec<u16> {
+    (1..=3).filter(|page| log.state.is_page_visible_to(deck(log), *page, Some(person(n)), false)).collect()
+}
+
+/// The host shows the second page in a breakout room to Bob, while Cyd is in another.
+fn shown_to_one_room(version: u8) -> Log {
+    let mut log = with_deck(None);
+    log.run(Command::SetClusterVersion { version });
+    for (room, n) in [(1, 1), (1, 2), (2, 3)] {
+        breakouts::visit_room(&mut log, room, n, "Group");
+    }
+    assert_eq!(log.run(show(1, Some(1), Some(2), true)), Applied::Done);
+    log
+}
+
+#[test]
+fn a_page_is_for_the_rooms_in_which_it_was_shown() {
+    let mut log = shown_to_one_room(6);
+    assert_eq!([1, 2, 3].map(|n| pages_of(&log, n)), [vec![1, 2, 3], vec![2], vec![]]);
+    assert!(!log.state.is_whiteboard_visible_to(deck(&log), Some(person(3)), false));
+    breakouts::visit_room(&mut log, 2, 1, "Group");
+    log.run(show(1, Some(1), None, true));
+    assert_eq!([2, 3].map(|n| pages_of(&log, n)), [[2], [1]], "it does not open at the other group's page");
+    log.run(breakouts::set_open(1, false));
+    assert_eq!([2, 3].map(|n| pages_of(&log, n)), [[2], [1]], "each group keeps its page");
+    log.run(show(1, Some(1), Some(2), true));
+    assert_eq!([2, 3].map(|n| pages_of(&log, n)), [vec![2], vec![1, 2]]);
+}
+
+#[test]
+fn an_earlier_visit_to_a_room_gives_none_of_its_later_pages() {
+    let mut log = shown_to_one_room(6);
+    breakouts::visit_room(&mut log, 2, 2, "Group");
+    log.run(show(1, Some(1), Some(3), false));
+    breakouts::visit_room(&mut log, 1, 3, "Group");
+    assert_eq!([2, 3].map(|n| pages_of(&log, n)), [vec![2], vec![2, 3]]);
+}
+
+#[test]
+fn pages_that_were_shown_before_version_6_stay_readable() {
+    let mut log = shown_to_one_room(5);
+    assert_eq!(crate::format::Encoder::append(&mut Vec::new(), deck(&log)), 5);
+    log.run(Command::SetClusterVersion { version: 6 });
+    log.run(show(1, Some(1), Some(3), false));
+    assert_eq!([2, 3].map(|n| pages_of(&log, n)), [vec![2, 3], vec![2]]);
+}
+
+#[test]
+fn a_deck_that_is_shown_in_many_rooms_fits_into_the_store_and_stays_private() {
+    let (mut slides, now) = (Slides::default(), Timestamp::from_millis(1 << 42));
+    for (room, page) in (0..20).flat_map(|room| (1..=SLIDES_MAX).map(move |page| (room, page))) {
+        assert!(slides.show(page, Some(RoomId::from_uuid(Uuid::from_u128(u128::MAX - room))), now));
+    }
+    let mut bytes = Vec::new();
+    crate::format::Encoder::append(&mut bytes, &slides);
+    assert!(bytes.len() < 28 * 1024, "{}", bytes.len());
+    assert!(!(1..=SLIDES_MAX).any(|page| slides.was_shown(page, |_, _| false)));
 }
 
 #[test]
