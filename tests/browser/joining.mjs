@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
 import { eventually, join, launch, leave, newPage, receivesMedia, until, visit } from './lib/browser.mjs';
+import { openPanel } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
+import { click, says } from './lib/steps.mjs';
 
 let node;
 let browser;
@@ -135,4 +137,36 @@ test('devices that open after leaving are closed', async () => {
   await ada.evaluate(() => window.allow());
   await eventually('all devices are closed', ada, () => window.opened?.getTracks().every(({ readyState }) => readyState === 'ended'));
   await ada.context().close();
+});
+
+test('hidden attendees join unseen, and ask only as the host allows', async (t) => {
+  const own = await startDev();
+  t.after(() => own.stop());
+  const host = await join(await visit(browser, own.hostUrl), 'Tess');
+  await openPanel(host, 'host');
+  for (const name of ['see_attendees', 'ask_anonymously']) await host.getByTestId(`permit-${name}`).setChecked(false);
+  await eventually('the host sees that attendees join muted', host, () => document.querySelector('[data-testid=permit-join_unmuted]').checked);
+
+  const attend = async (name) => {
+    const page = await visit(browser, own.url);
+    await says(page, 'prejoin-status', 'Turning either on shows them your name.');
+    return join(page, name);
+  };
+  const [kim, sam] = [await attend('Kim'), await attend('Sam')];
+  await openPanel(kim, 'people');
+  await says(kim, 'panel-people', 'Tess');
+  await says(kim, 'webinar-privacy', 'turn on your microphone or camera');
+  await sam.getByRole('button', { name: 'Unmute microphone' }).waitFor();
+  assert.doesNotMatch(await kim.getByTestId('call').textContent(), /Sam/u);
+  await sam.getByRole('button', { name: 'Turn on camera' }).click();
+  await says(kim, 'panel-people', 'Sam');
+
+  await openPanel(sam, 'activities');
+  await click(sam, 'tab-questions');
+  await says(sam, 'question-named', 'Everyone sees your name');
+  await host.getByTestId('permit-ask_anonymously').setChecked(true);
+  await sam.getByTestId('question-anonymous').waitFor();
+  await host.getByTestId('permit-ask').setChecked(false);
+  await says(sam, 'questions-denied', "doesn't let attendees ask");
+  await Promise.all([host, kim, sam].map((page) => page.context().close()));
 });

@@ -81,4 +81,8 @@ pub enum PermissionName {
     /// See the other attendees. Without it, the meeting is a webinar: the roster of an attendee has only themselves and
     /// those on stage.
     SeeAttendees,
+    /// Ask questions.
+    Ask,
+    /// Ask questions without one's name.
+    AskAnonymously,
 }

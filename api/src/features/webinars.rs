@@ -1,4 +1,4 @@
-//! Webinars: bringing attendees on stage. [`crate::hub`] and [`crate::auth::viewer`] hide the others from each other.
+//! Webinars: bringing attendees on stage. [`crate::hub`] and [`plenary_directory::state::Viewer`] hide the others from each other.
 
 pub(crate) mod routes;
 pub(crate) mod view;

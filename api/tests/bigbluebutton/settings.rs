@@ -1,7 +1,10 @@
 //! Locks, guests and the tenant's policy.
 
+use std::sync::Arc;
+
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{ParticipantStatus, Permission, PrivateChat, Role};
+use plenary_directory::model::versions::FORMAT;
+use plenary_directory::model::{Node, NodeId, ParticipantStatus, Permission, PrivateChat, Role};
 use plenary_directory::state::{Command, Quota, QuotaCommand, QuotaSetting};
 use serde_json::{Value, json};
 
@@ -14,7 +17,6 @@ async fn each_lock_denies_its_permission() {
     for (name, permission) in [
         ("lockSettingsDisableCam", Permission::Camera),
         ("lockSettingsDisableMic", Permission::Unmute),
-        ("lockSettingsDisablePublicChat", Permission::Chat),
         ("lockSettingsHideUserList", Permission::SeeAttendees),
         ("muteOnStart", Permission::JoinUnmuted),
     ] {
@@ -26,6 +28,41 @@ async fn each_lock_denies_its_permission() {
     let meeting = lms.meeting(&lms.create(query).await);
     assert_eq!((meeting.private_chat, meeting.max_participants), (PrivateChat::Hosts, 7));
     assert!(!meeting.features.chat_enabled && !meeting.features.recording_enabled);
+}
+
+#[tokio::test]
+async fn a_limit_on_the_chat_covers_all_free_text() {
+    use Permission::{Ask, Chat, Draw, Rename, ShareScreen};
+    let lms = Platform::new().await;
+    for limit in ["lockSettingsDisablePublicChat=true", "disabledFeatures=chat"] {
+        let id = lms.create(&format!("{limit}&multiUserWhiteboardEnabled=true")).await;
+        assert_eq!(lms.meeting(&id).denied, [Chat, Ask, Draw, Rename, ShareScreen].into());
+        let (teacher, student) = (lms.enter(TEACHER).await, lms.enter(STUDENT).await);
+        for (list, body) in [
+            ("chat", json!({"message": "Boo"})),
+            ("questions", json!({"text": "Boo"})),
+            ("questions", json!({"text": "Boo", "anonymous": true})),
+            ("whiteboards", json!({"name": "Boo"})),
+            ("whiteboards", json!({"name": "Boo", "slides": true})),
+        ] {
+            let path = format!("/api/meeting/{id}/{list}");
+            let answer = lms.world().ask("POST", &path, Some(&student.token), Some(&body)).await;
+            assert_eq!(answer.status, 403, "{limit}, {body}: {}", answer.text);
+        }
+        lms.rest(&teacher, "POST", "questions", json!({"text": "Any questions?"})).await;
+        lms.end().await;
+    }
+}
+
+#[tokio::test]
+async fn an_older_cluster_turns_questions_off_with_the_chat() {
+    let mut lms = Platform::new().await;
+    lms.world().directory.restore(Arc::default());
+    lms.world().register_node(NodeId::new(1), "127.0.0.1:4500", Node::version_of("test", FORMAT)).await;
+    lms.world().directory.propose(None, Command::SetClusterVersion { version: 5 }).await.unwrap();
+    lms.use_new_key("campus_123", "moodle").await;
+    let meeting = lms.meeting(&lms.create("lockSettingsDisablePublicChat=true").await);
+    assert!(meeting.features.questions_disabled && !meeting.denied.contains(&Permission::Ask));
 }
 
 #[tokio::test]

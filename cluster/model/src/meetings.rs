@@ -152,11 +152,15 @@ pub enum Permission {
     JoinUnmuted,
     /// See the other attendees. Without it, the meeting is a webinar.
     SeeAttendees,
+    /// Ask questions. Upvoting is always allowed.
+    Ask,
+    /// Ask questions without one's name. This needs [`Self::Ask`] too.
+    AskAnonymously,
 }
 
 impl Permission {
     /// All permissions that a meeting can deny to attendees.
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::ShareScreen,
         Self::Chat,
         Self::Unmute,
@@ -167,10 +171,21 @@ impl Permission {
         Self::Camera,
         Self::JoinUnmuted,
         Self::SeeAttendees,
+        Self::Ask,
+        Self::AskAnonymously,
     ];
 
     /// The permissions that can be denied only from cluster version 5 on.
     pub const SINCE_5: [Self; 3] = [Self::Camera, Self::JoinUnmuted, Self::SeeAttendees];
+
+    /// The permissions that can be denied only from cluster version 6 on.
+    pub const SINCE_6: [Self; 2] = [Self::Ask, Self::AskAnonymously];
+
+    /// Whether a cluster can be too old to store this permission. Such a one is named only where it is denied.
+    #[must_use]
+    pub fn is_recent(self) -> bool {
+        Self::SINCE_5.contains(&self) || Self::SINCE_6.contains(&self)
+    }
 
     /// The name in the API.
     #[must_use]
@@ -187,6 +202,8 @@ impl Permission {
             Self::Camera => "camera",
             Self::JoinUnmuted => "join_unmuted",
             Self::SeeAttendees => "see_attendees",
+            Self::Ask => "ask",
+            Self::AskAnonymously => "ask_anonymously",
         }
     }
 }
@@ -379,7 +396,9 @@ impl Meeting {
             | Permission::Draw
             | Permission::Camera
             | Permission::JoinUnmuted
-            | Permission::SeeAttendees => role != Role::Attendee || !self.denied.contains(&permission),
+            | Permission::SeeAttendees
+            | Permission::Ask
+            | Permission::AskAnonymously => role != Role::Attendee || !self.denied.contains(&permission),
         }
     }
 

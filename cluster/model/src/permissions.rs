@@ -73,6 +73,12 @@ struct Switches {
     /// Present, and `false`, only if attendees don't see each other, which makes the meeting a webinar.
     #[serde(skip_serializing_if = "is_true")]
     see_attendees: bool,
+    /// Present, and `false`, only if attendees can't ask questions.
+    #[serde(skip_serializing_if = "is_true")]
+    ask: bool,
+    /// Present, and `false`, only if attendees can't ask questions anonymously.
+    #[serde(skip_serializing_if = "is_true")]
+    ask_anonymously: bool,
 }
 
 const fn is_true(switch: &bool) -> bool {
@@ -92,6 +98,8 @@ impl Serialize for AttendeePermissions {
             camera: self.allows(Permission::Camera),
             join_unmuted: self.allows(Permission::JoinUnmuted),
             see_attendees: self.allows(Permission::SeeAttendees),
+            ask: self.allows(Permission::Ask),
+            ask_anonymously: self.allows(Permission::AskAnonymously),
         };
         switches.serialize(to)
     }
@@ -115,7 +123,7 @@ mod tests {
     fn each_permission_has_its_own_switch_and_the_newer_ones_appear_only_while_denied() {
         let open = serde_json::to_value(AttendeePermissions::default()).unwrap();
         for permission in Permission::ALL {
-            assert_eq!(open.get(permission.name()).is_none(), Permission::SINCE_5.contains(&permission));
+            assert_eq!(open.get(permission.name()).is_none(), permission.is_recent());
             let mut expected = open.clone();
             expected[permission.name()] = false.into();
             let without = AttendeePermissions::denying([permission]);

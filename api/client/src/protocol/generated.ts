@@ -413,7 +413,9 @@ export type PermissionName =
   | 'draw'
   | 'camera'
   | 'join_unmuted'
-  | 'see_attendees';
+  | 'see_attendees'
+  | 'ask'
+  | 'ask_anonymously';
 
 /** What the tenant's policy means for this participant: see `policy` in `GET /api/me`. */
 export interface PolicyInfo {
@@ -749,7 +751,7 @@ export interface SlideInfo {
 
 /** A deck of slides. The top of page n is at y = (n - 1) * 4000 on the whiteboard. */
 export interface SlidesInfo {
-  /** The current page, while the deck is shown. */
+  /** The current page, while the deck is shown. Absent for those who may not read that page. */
   current?: SlideInfo;
   /** The number of pages in the document; 0 until the first is added. */
   pages: number;

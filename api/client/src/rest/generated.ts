@@ -337,6 +337,10 @@ export interface AttendanceList {
 
 /** The actions that attendees are allowed to perform. */
 export interface AttendeePermissions {
+  /** Present, and `false`, only if attendees can't ask questions. */
+  ask?: boolean;
+  /** Present, and `false`, only if attendees can't ask questions anonymously. */
+  ask_anonymously?: boolean;
   /** Present, and `false`, only if attendees can't turn on their cameras. */
   camera?: boolean;
   chat: boolean;
@@ -1282,7 +1286,7 @@ export interface LiveStatisticsReport {
 }
 
 /** A meeting setting that a policy can lock. */
-export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees';
+export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees' | 'attendee_permissions.ask' | 'attendee_permissions.ask_anonymously';
 
 /** A platform that launches Plenary with LTI 1.3. */
 export interface LtiRegistration {

@@ -363,6 +363,8 @@ fn permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
     fields.about("camera", "Attendees can turn on their cameras. Otherwise a host must ask them to.");
     fields.about("join_unmuted", "Attendees can join with their microphones on. Otherwise they are muted on entry.");
     fields.about("see_attendees", "Attendees see each other. Otherwise the meeting is a webinar.");
+    fields.about("ask", "Attendees can ask questions.");
+    fields.about("ask_anonymously", "Attendees who can ask questions can do so without their name.");
     let read = |permission: Permission| Some((permission, read_switch(fields, permission.name())?));
     Permission::ALL.into_iter().filter_map(read).collect()
 }

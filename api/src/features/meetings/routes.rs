@@ -361,7 +361,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
     let revokes_link = meeting.password_hash.is_some() && password_hash.as_ref() == Some(&meeting.password_hash);
     // Forms send all permissions, and older nodes can't read the newer ones.
     let is_needed = |(permission, is_granted): &(Permission, bool)| {
-        !is_granted || !Permission::SINCE_5.contains(permission) || meeting.denied.contains(permission)
+        !is_granted || !permission.is_recent() || meeting.denied.contains(permission)
     };
     MeetingPatch {
         name: draft.name,

@@ -231,6 +231,8 @@ pub(crate) const fn denied_permission(permission: Permission) -> Option<Permissi
         Permission::Camera => PermissionName::Camera,
         Permission::JoinUnmuted => PermissionName::JoinUnmuted,
         Permission::SeeAttendees => PermissionName::SeeAttendees,
+        Permission::Ask => PermissionName::Ask,
+        Permission::AskAnonymously => PermissionName::AskAnonymously,
         // This permission has no meeting-wide setting: hosts grant it to individual participants.
         Permission::Caption => return None,
     })

@@ -190,6 +190,8 @@ const fn denial(permission: Permission) -> &'static str {
         Permission::Camera => "the hosts do not let attendees turn on their cameras in this meeting",
         Permission::JoinUnmuted => "the hosts do not let attendees join with their microphones on in this meeting",
         Permission::SeeAttendees => "the hosts do not let attendees see each other in this meeting",
+        Permission::Ask => "the hosts do not let attendees ask questions in this meeting",
+        Permission::AskAnonymously => "the hosts do not let attendees ask questions anonymously in this meeting",
         Permission::Caption => "only hosts and the participants they have authorised can write captions",
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use plenary_directory::model::{MeetingId, Permission, PrivateChat, Right};
-use plenary_directory::state::{GuestPolicy, RoomSettings};
+use plenary_directory::state::{GuestPolicy, NewMeeting, RoomSettings};
 use quick_xml::escape::unescape;
 use uuid::Uuid;
 
@@ -22,12 +22,18 @@ const ID_BYTES_MAX: usize = 256;
 /// Longer messages are cut to this many bytes, so that the command fits into one value of the store (32 KiB).
 const MESSAGE_BYTES: usize = 4_000;
 
-const LOCKS: [(&str, Permission); 4] = [
+const LOCKS: [(&str, Permission); 3] = [
     ("lockSettingsDisableCam", Permission::Camera),
     ("lockSettingsDisableMic", Permission::Unmute),
-    ("lockSettingsDisablePublicChat", Permission::Chat),
     ("lockSettingsHideUserList", Permission::SeeAttendees),
 ];
+
+/// The ways in which attendees can put free text before others, apart from those that a platform's room always denies:
+/// names, screens and slides. Files need the permission to chat or to draw.
+const FREE_TEXT: [Permission; 3] = [Permission::Chat, Permission::Ask, Permission::Draw];
+
+/// The first cluster version that can deny [`Permission::Ask`].
+const ASK_PERMISSION_SINCE: u8 = 6;
 
 /// Protective switches that Plenary has no setting for.
 const UNSUPPORTED: [&str; 6] = [
@@ -151,6 +157,9 @@ fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> 
         for (name, permission) in LOCKS {
             meeting.denied.extend(call.is_on(name)?.then_some(permission));
         }
+        if call.is_on("lockSettingsDisablePublicChat")? {
+            deny_free_text(call, meeting);
+        }
         if call.is_on("lockSettingsDisablePrivateChat")? {
             meeting.private_chat = PrivateChat::Hosts;
         }
@@ -160,6 +169,14 @@ fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> 
     }
     settings.unsupported.extend(call.limit("meetingCameraCap")?.map(|_| "meetingCameraCap".to_owned()));
     Ok(())
+}
+
+/// Platforms know no questions, so whoever turns off the chat there expects that attendees can't write at all.
+fn deny_free_text(call: &Call, meeting: &mut NewMeeting) {
+    meeting.denied.extend(FREE_TEXT);
+    if call.state.cluster_version() < ASK_PERMISSION_SINCE {
+        meeting.features.questions_disabled |= meeting.denied.remove(&Permission::Ask);
+    }
 }
 
 /// If the policy forbids recording, the class still takes place.
@@ -191,6 +208,9 @@ fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening
     features.hand_raise_enabled &= !is_off("raiseHand");
     features.screen_sharing_enabled &= !is_off("screenshare");
     features.whiteboard_enabled &= !is_off("presentation");
+    if is_off("chat") {
+        deny_free_text(call, meeting);
+    }
     if is_off("privateChat") {
         meeting.private_chat = PrivateChat::Hosts;
     }

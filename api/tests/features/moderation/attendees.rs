@@ -27,7 +27,7 @@ async fn the_newer_permissions_are_in_responses_only_while_denied() {
     };
     let open = lesson.host("GET", "", Value::Null).await["attendee_permissions"].take();
     assert_eq!(open.as_object().expect("the permissions").len(), 7, "{open}");
-    for name in ["camera", "join_unmuted", "see_attendees"] {
+    for name in ["camera", "join_unmuted", "see_attendees", "ask", "ask_anonymously"] {
         let mut expected = open.clone();
         expected[name] = false.into();
         assert_eq!(set(json!({name: false})).await, expected);
@@ -44,7 +44,7 @@ async fn only_denying_a_new_permission_needs_format_5() {
     let (id, host) = world.live().await;
     let needs_5 = |id: &str| measure(world.directory.read_local().meeting(id.parse().unwrap()).unwrap()).1 == 5;
     for is_granted in [true, false] {
-        let permissions = json!({"chat": false, "camera": true, "join_unmuted": is_granted, "see_attendees": true});
+        let permissions = json!({"chat": false, "camera": true, "join_unmuted": is_granted, "see_attendees": true, "ask": true, "ask_anonymously": true});
         let body = json!({"meeting_name": "Class", "attendee_permissions": permissions});
         let created = world.meeting(&host, &body).await;
         assert_eq!(world.ask("PATCH", &format!("/api/meeting/{id}"), Some(&host), Some(&body)).await.code(), "");

@@ -73,6 +73,22 @@ async fn defaults_outside_meeting_defaults_are_refused() {
 }
 
 #[tokio::test]
+async fn a_policy_can_forbid_anonymous_questions_for_good() {
+    let lesson = Lesson::new(json!({})).await;
+    lesson.enter("host").await;
+    lesson.enter("sam").await;
+    let ask = async |anonymous| {
+        lesson.ask("sam", "POST", "/questions", json!({"text": "Why?", "anonymous": anonymous})).await.status.as_u16()
+    };
+    assert_eq!(ask(true).await, 201);
+    let rule = |is_granted| json!({"attendee_permissions": {"ask_anonymously": is_granted}});
+    let policy = json!({"meeting_defaults": rule(false), "locked": ["attendee_permissions.ask_anonymously"]});
+    as_admin(&lesson.server.world, "PUT", "policy", policy).await;
+    assert_eq!([ask(true).await, ask(false).await], [403, 201]);
+    assert_eq!(lesson.ask("host", "PATCH", "", rule(true)).await.code(), "POLICY_DENIED");
+}
+
+#[tokio::test]
 async fn only_a_locked_limit_applies_to_the_rooms_of_an_application() {
     let world = World::new();
     let key = as_admin(&world, "POST", "livekit/keys", json!({"name": "App"})).await;

@@ -92,11 +92,12 @@
   /** A host's rule fixes the name. That of a join link is fixed by its application instead. */
   const keepsName = $derived(!linkSession && (preview?.participant?.keepsName ?? preview?.accountName !== undefined));
   const denied = $derived(preview?.denied ?? []);
-  const joinsMuted = $derived(denied.includes('unmute') || denied.includes('join_unmuted'));
+  /** A microphone or camera that is on would show the user to the other attendees. */
+  const isHidden = $derived(denied.includes('see_attendees'));
+  const joinsMuted = $derived(isHidden || denied.includes('unmute') || denied.includes('join_unmuted'));
+  const joinsWithoutCamera = $derived(isHidden || denied.includes('camera'));
   /** The user joins a webinar's audience, which needs no devices. */
-  const isOffStage = $derived(
-    denied.includes('see_attendees') && denied.includes('unmute') && denied.includes('camera'),
-  );
+  const isOffStage = $derived(isHidden && denied.includes('unmute') && denied.includes('camera'));
   /** The user is in the call on another device, or in another tab. */
   const isConnected = $derived(preview?.participant?.isConnected === true);
   const mayAddDevice = $derived(preview?.participant?.mayAddDevice === true && !isWaiting);
@@ -110,6 +111,7 @@
   const status = $derived.by(() => {
     if (isConnected) return text.prejoin.connected;
     if (isOffStage) return text.prejoin.webinar;
+    if (isHidden) return text.prejoin.joinsHidden;
     if (listenOnly) return text.prejoin.listenOnly;
     return joinsMuted ? `${text.prejoin.private} ${text.prejoin.joinsMuted}` : text.prejoin.private;
   });
@@ -151,7 +153,7 @@
     // If the name is known, focus "Join": the user only has to press Enter, and the shortcuts work.
     const field = name === '' ? nameField : passwordField;
     (field ?? joinButton)?.focus({ focusVisible: field !== undefined } as FocusOptions);
-    const allowed = { ...(joinsMuted && { micOn: false }), ...(denied.includes('camera') && { cameraOn: false }) };
+    const allowed = { ...(joinsMuted && { micOn: false }), ...(joinsWithoutCamera && { cameraOn: false }) };
     const staysClosed = isOffStage || (interrupted !== undefined && interrupted.devices === undefined);
     const opening = staysClosed ? media.openLater() : media.open(interrupted?.devices ?? allowed);
     const ready = Promise.allSettled([prepare(), opening]);
@@ -171,7 +173,7 @@
     event.preventDefault();
     if (joining) return;
     if (secondDevice || joinsMuted) void media.setMic(false);
-    if (secondDevice || denied.includes('camera')) void media.setCamera(false);
+    if (secondDevice || joinsWithoutCamera) void media.setCamera(false);
     void join(secondDevice);
   }
 

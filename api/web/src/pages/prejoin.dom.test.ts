@@ -59,6 +59,16 @@ it("asks a webinar's audience neither for devices nor for consent", async () => 
   expect(getUserMedia).not.toHaveBeenCalled();
 });
 
+it('joins without microphone and camera where attendees are hidden, and says what would show the name', async () => {
+  const { media } = open({ denied: ['see_attendees'] });
+  expect([media.micOn, media.cameraOn]).toEqual([false, false]);
+  expect(textsOf('prejoin-status')[0]).toContain('Turning either on shows them your name.');
+  await Promise.all([media.setMic(true), media.setCamera(true)]);
+  await click('join');
+  await server.received(JOIN);
+  expect([media.micOn, media.cameraOn, loadPrefs().cameraOn]).toEqual([false, false, true]);
+});
+
 it('switches to this device', async () => {
   open({ participant: OWN });
   await shows('join', 'Switch here');

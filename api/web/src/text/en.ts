@@ -99,6 +99,8 @@ export const en = {
     joinToListen: 'Join to listen',
     joinWebinar: 'Join webinar',
     webinar: "This is a webinar. Other attendees don't see you, and your camera and microphone stay off.",
+    joinsHidden:
+      "Other attendees don't see you. You'll join with your microphone and camera off. Turning either on shows them your name.",
     joinsMuted: "You'll join with your microphone off.",
     connected: "You're already in this meeting on another device.",
     switchHere: 'Switch here',

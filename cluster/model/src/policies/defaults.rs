@@ -26,7 +26,7 @@ pub enum LockableSetting {
 }
 
 impl LockableSetting {
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 19] = [
         Self::WaitingRoomEnabled,
         Self::GuestsAllowed,
         Self::PrivateChat,
@@ -44,6 +44,8 @@ impl LockableSetting {
         Self::Attendees(Permission::Camera),
         Self::Attendees(Permission::JoinUnmuted),
         Self::Attendees(Permission::SeeAttendees),
+        Self::Attendees(Permission::Ask),
+        Self::Attendees(Permission::AskAnonymously),
     ];
 
     /// The name in the API.
@@ -68,6 +70,8 @@ impl LockableSetting {
             Self::Attendees(Permission::Camera) => "attendee_permissions.camera",
             Self::Attendees(Permission::JoinUnmuted) => "attendee_permissions.join_unmuted",
             Self::Attendees(Permission::SeeAttendees) => "attendee_permissions.see_attendees",
+            Self::Attendees(Permission::Ask) => "attendee_permissions.ask",
+            Self::Attendees(Permission::AskAnonymously) => "attendee_permissions.ask_anonymously",
         }
     }
 }

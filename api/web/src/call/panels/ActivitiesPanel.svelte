@@ -74,7 +74,11 @@
   {/each}
 </div>
 <div class="tab one-column" bind:this={content} role="tabpanel" id="activities" aria-labelledby="tab-{current}">
-  {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab {questions} {roster} />{/if}
+  {#if current === 'polls'}<PollsTab {polls} {roster} {permissions} />{:else}<QuestionsTab
+      {questions}
+      {roster}
+      {permissions}
+    />{/if}
 </div>
 
 <style>

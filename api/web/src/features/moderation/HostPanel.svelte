@@ -34,6 +34,7 @@
   function isAvailable(permission: PermissionName): boolean {
     // Encryption needs everyone to know everyone.
     if (permission === 'see_attendees') return !moderation.isEncrypted;
+    if (permission === 'ask' || permission === 'ask_anonymously') return !settings.disabled.includes('questions');
     return permissions.denial(permission === 'join_unmuted' ? 'unmute' : permission) === undefined;
   }
 

@@ -21,6 +21,12 @@
   }
 
   let { names, denied, locked = [], hints = {}, testid = 'permit', onchange, after }: Props = $props();
+
+  /** A permission has no effect while one of these others is denied. */
+  const IMPLIED_BY: Partial<Record<PermissionName, PermissionName[]>> = {
+    join_unmuted: ['unmute', 'see_attendees'],
+    ask_anonymously: ['ask'],
+  };
 </script>
 
 {#each names as name (name)}
@@ -29,11 +35,11 @@
   {@const hint = isLocked ? everyoneText.lockedByPolicy : hints[name]}
   <!-- People know this permission by its opposite: "Attendees join muted". -->
   {@const isInverted = name === 'join_unmuted'}
-  {@const isImplied = isInverted && denied.includes('unmute')}
+  {@const isImplied = IMPLIED_BY[name]?.some((other) => denied.includes(other)) === true}
   <Switch
     label={permissionsText.names[name]}
     {...hint === undefined ? {} : { hint }}
-    on={isImplied || isDenied === isInverted}
+    on={(isImplied || isDenied) === isInverted}
     isFixed={isLocked || isImplied}
     testid="{testid}-{name}"
     onchange={(on) => onchange(name, on !== isInverted)}

@@ -36,6 +36,8 @@ export const permissionsText = translated('permissions', {
     rename: 'Rename themselves',
     share_files: 'Share files',
     draw: 'Draw on whiteboards and shared screens',
+    ask: 'Ask questions',
+    ask_anonymously: 'Ask questions anonymously',
     see_attendees: 'See other attendees',
     join_unmuted: 'Attendees join muted',
   },
@@ -49,6 +51,7 @@ export const permissionsText = translated('permissions', {
     rename: "The host doesn't let attendees change their name.",
     share_files: "The host doesn't let attendees share files.",
     draw: "The host doesn't let attendees draw.",
+    ask: "The host doesn't let attendees ask questions.",
   },
   noHands: 'The host turned off hand raising.',
 });

@@ -11,6 +11,8 @@ export const PERMISSIONS: readonly PermissionName[] = [
   'share_screen',
   'chat',
   'share_files',
+  'ask',
+  'ask_anonymously',
   'react',
   'rename',
   'draw',
@@ -21,7 +23,7 @@ export const PERMISSIONS: readonly PermissionName[] = [
 export const DENIED: Record<Kind, readonly PermissionName[]> = {
   meeting: [],
   lecture: ['unmute', 'share_screen', 'share_files', 'rename', 'draw', 'join_unmuted'],
-  webinar: PERMISSIONS.filter((permission) => permission !== 'react'),
+  webinar: PERMISSIONS.filter((permission) => !['ask', 'ask_anonymously', 'react'].includes(permission)),
 };
 
 /** Any set of permissions is of some kind, so that changing one of them never leaves a meeting without a kind. */

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The questions to the hosts, and the form in which people ask them.
-  import { canModerate } from '@plenary/client';
+  import { canModerate, isPermitted } from '@plenary/client';
   import { tick } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
@@ -8,14 +8,21 @@
   import type { MenuAction } from '../../ui/menu-item';
   import { usePanelMenu } from '../../ui/panel-menu';
   import { saveFile } from '../../ui/save-file';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { questionsText as words } from './en';
   import QuestionCard from './QuestionCard.svelte';
   import type { QuestionState } from './questions.svelte';
 
-  let { questions, roster }: { questions: QuestionState; roster: Roster } = $props();
+  let { questions, roster, permissions }: { questions: QuestionState; roster: Roster; permissions: Permissions } =
+    $props();
 
   const isHost = $derived(canModerate(roster.self));
+  const denial = $derived(permissions.denial('ask'));
+  /** A ticked box stays, and the server refuses the question, so that nobody is named against their will. */
+  const offersAnonymity = $derived(
+    questions.draft.anonymous || isPermitted('ask_anonymously', permissions.settings, roster.self),
+  );
 
   /** Questions are rendered in batches, because hundreds would be slow on phones. */
   const STEP = 50;
@@ -85,6 +92,8 @@
 
 {#if !questions.isEnabled}
   <p class="quiet" data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
+{:else if denial !== undefined}
+  <p class="quiet" data-testid="questions-denied">{denial}</p>
 {:else if !isHost || wantsToAsk}
   <form class="control-row" onsubmit={(event) => void ask(event)}>
     <label class="field">
@@ -98,13 +107,13 @@
         maxlength="2000"
         data-testid="question-text"></textarea>
     </label>
-    <label class="check control-label">
-      <input
-        type="checkbox"
-        bind:checked={questions.draft.anonymous}
-        data-testid="question-anonymous"
-      />{words.anonymous}
-    </label>
+    {#if offersAnonymity}<label class="check control-label">
+        <input
+          type="checkbox"
+          bind:checked={questions.draft.anonymous}
+          data-testid="question-anonymous"
+        />{words.anonymous}
+      </label>{:else}<p class="quiet" data-testid="question-named">{words.named}</p>{/if}
     <div class="control-row">
       <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
         {words.send}

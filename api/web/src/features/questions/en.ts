@@ -15,6 +15,7 @@ export const questionsText = translated('questions', {
   ask: 'Ask a question',
   send: 'Ask',
   anonymous: 'Ask anonymously',
+  named: 'Everyone sees your name with your question.',
   asked: 'New question',
   /** Announced by screen readers, since the question may be far down in the list. */
   sent: 'Your question was sent to the hosts.',

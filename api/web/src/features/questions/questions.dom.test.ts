@@ -1,7 +1,7 @@
 import { screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
-import { joinAs, MEETING, push, STARTED_AT } from '../../testing/call';
+import { joinAs, MEETING, push, setSettings, STARTED_AT } from '../../testing/call';
 import { click, fill, shows, textsOf } from '../../testing/page';
 import { server } from '../../testing/server';
 
@@ -24,6 +24,18 @@ it('lets an attendee ask anonymously and upvote', async () => {
   await server.received(`PUT ${MEETING}/questions/question_1/vote`);
   await push({ type: 'questions', votes: { question_1: 1 } });
   expect([textsOf('upvote'), textsOf('write-answer')]).toEqual([['1'], []]);
+});
+
+it('offers an attendee only the ways of asking that the host allows', async () => {
+  await joinAs('attendee');
+  await click('open-activities', 'tab-questions', 'question-anonymous');
+  await setSettings({ denied: ['ask_anonymously'] });
+  expect(screen.getByTestId<HTMLInputElement>('question-anonymous').checked).toBe(true);
+  await click('question-anonymous');
+  await shows('question-named', 'Everyone sees your name with your question.');
+  await setSettings({ denied: ['ask'] });
+  await shows('questions-denied', "The host doesn't let attendees ask questions.");
+  expect(textsOf('ask')).toEqual([]);
 });
 
 it('shows thousands of votes as the name of their button has them', async () => {

@@ -2,7 +2,7 @@
 import { number } from '../../text/english';
 
 export const webinarText = {
-  privacy: 'Other attendees see your name only if you write or go on stage.',
+  privacy: 'Other attendees see your name only if you write, go on stage, or turn on your microphone or camera.',
   empty: 'No one is on stage yet.',
   invited:
     'The host invites you on stage. Everyone will see your name, and you can turn on your microphone and camera.',

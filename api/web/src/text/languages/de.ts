@@ -144,6 +144,8 @@ export const call: CallTexts = {
     streamed: 'Dieses Meeting wird live gestreamt',
     joinWebinar: 'Am Webinar teilnehmen',
     webinar: 'Dies ist ein Webinar. Andere Teilnehmer sehen Sie nicht, und Ihre Kamera und Ihr Mikrofon bleiben aus.',
+    joinsHidden:
+      'Andere Teilnehmer sehen Sie nicht. Sie treten ohne Mikrofon und Kamera bei. Wenn Sie eines davon einschalten, sehen die anderen Ihren Namen.',
     joinsMuted: 'Sie nehmen mit ausgeschaltetem Mikrofon teil.',
     connected: 'Sie sind bereits auf einem anderen Gerät in diesem Meeting.',
     switchHere: 'Hierher wechseln',
@@ -571,6 +573,8 @@ export const call: CallTexts = {
       share_files: 'Dateien teilen',
       draw: 'Auf Whiteboards und geteilten Bildschirmen zeichnen',
       camera: 'Ihre Kamera einschalten',
+      ask: 'Fragen stellen',
+      ask_anonymously: 'Anonym Fragen stellen',
       see_attendees: 'Andere Teilnehmer sehen',
       join_unmuted: 'Teilnehmer treten stummgeschaltet bei',
     },
@@ -583,6 +587,7 @@ export const call: CallTexts = {
       rename: 'Der Host erlaubt Teilnehmern nicht, ihren Namen zu ändern.',
       share_files: 'Der Host erlaubt Teilnehmern nicht, Dateien zu teilen.',
       draw: 'Der Host erlaubt Teilnehmern nicht, zu zeichnen.',
+      ask: 'Der Host erlaubt Teilnehmern nicht, Fragen zu stellen.',
       camera: 'Der Host erlaubt Teilnehmern nicht, ihre Kamera einzuschalten.',
     },
     noHands: 'Der Host hat das Handheben deaktiviert.',
@@ -765,6 +770,7 @@ export const call: CallTexts = {
     ask: 'Frage stellen',
     send: 'Senden',
     anonymous: 'Anonym fragen',
+    named: 'Alle sehen Ihren Namen bei Ihrer Frage.',
     asked: 'Neue Frage',
     sent: 'Ihre Frage wurde an die Hosts gesendet.',
     somebody: 'Anonym',
@@ -3344,7 +3350,8 @@ export const live: LiveTexts = {
     reason: 'Die Person hat nicht zugestimmt.',
   },
   webinar: {
-    privacy: 'Andere Teilnehmer sehen Ihren Namen nur, wenn Sie schreiben oder die Bühne betreten.',
+    privacy:
+      'Andere Teilnehmer sehen Ihren Namen nur, wenn Sie schreiben, auf die Bühne gehen oder Ihr Mikrofon oder Ihre Kamera einschalten.',
     empty: 'Noch ist niemand auf der Bühne.',
     invited:
       'Der Host lädt Sie auf die Bühne ein. Alle sehen dann Ihren Namen, und Sie können Mikrofon und Kamera einschalten.',

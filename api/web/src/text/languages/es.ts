@@ -135,6 +135,8 @@ export const call: CallTexts = {
     joinWebinar: 'Unirse al seminario web',
     webinar:
       'Esto es un seminario web. Los demás asistentes no le ven, y su cámara y su micrófono permanecen desactivados.',
+    joinsHidden:
+      'Los demás asistentes no le ven. Se unirá con el micrófono y la cámara desactivados. Si activa cualquiera de los dos, verán su nombre.',
     joinsMuted: 'Se unirá con el micrófono desactivado.',
     connected: 'Ya está en esta reunión en otro dispositivo.',
     switchHere: 'Cambiar aquí',
@@ -554,6 +556,8 @@ export const call: CallTexts = {
       share_files: 'Compartir archivos',
       draw: 'Dibujar en pizarras y pantallas compartidas',
       camera: 'Activar su cámara',
+      ask: 'Hacer preguntas',
+      ask_anonymously: 'Hacer preguntas anónimas',
       see_attendees: 'Ver a los demás asistentes',
       join_unmuted: 'Los asistentes se unen silenciados',
     },
@@ -566,6 +570,7 @@ export const call: CallTexts = {
       rename: 'El anfitrión no permite que los asistentes cambien su nombre.',
       share_files: 'El anfitrión no permite que los asistentes compartan archivos.',
       draw: 'El anfitrión no permite que los asistentes dibujen.',
+      ask: 'El anfitrión no permite que los asistentes hagan preguntas.',
       camera: 'El anfitrión no permite que los asistentes activen su cámara.',
     },
     noHands: 'El anfitrión desactivó la opción de levantar la mano.',
@@ -750,6 +755,7 @@ export const call: CallTexts = {
     ask: 'Haga una pregunta',
     send: 'Preguntar',
     anonymous: 'Preguntar de forma anónima',
+    named: 'Todos verán su nombre junto a su pregunta.',
     asked: 'Nueva pregunta',
     sent: 'Su pregunta se envió a los anfitriones.',
     somebody: 'Anónimo',
@@ -3345,7 +3351,7 @@ export const live: LiveTexts = {
     reason: 'Esta persona no ha dado su consentimiento.',
   },
   webinar: {
-    privacy: 'Los demás asistentes solo ven su nombre si escribe o sube al escenario.',
+    privacy: 'Los demás asistentes solo ven su nombre si escribe, sube al escenario o activa el micrófono o la cámara.',
     empty: 'Aún no hay nadie en el escenario.',
     invited: 'El anfitrión le invita al escenario. Todos verán su nombre, y podrá activar su micrófono y su cámara.',
     accept: 'Subir al escenario',

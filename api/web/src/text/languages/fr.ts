@@ -161,6 +161,8 @@ export const call: CallTexts = {
     joinWebinar: 'Rejoindre le webinaire',
     webinar:
       'Ceci est un webinaire. Les autres participants ne vous voient pas, et votre caméra et votre micro restent désactivés.',
+    joinsHidden:
+      'Les autres participants ne vous voient pas. Vous rejoindrez la réunion avec le micro et la caméra désactivés. Activer l’un ou l’autre leur montre votre nom.',
     joinsMuted: 'Vous rejoindrez la réunion avec le micro désactivé.',
     connected: 'Vous êtes déjà dans cette réunion sur un autre appareil.',
     switchHere: 'Basculer ici',
@@ -598,6 +600,8 @@ export const call: CallTexts = {
       share_files: 'Partager des fichiers',
       draw: 'Dessiner sur les tableaux blancs et les écrans partagés',
       camera: 'Activer leur caméra',
+      ask: 'Poser des questions',
+      ask_anonymously: 'Poser des questions anonymement',
       see_attendees: 'Voir les autres participants',
       join_unmuted: 'Les participants arrivent micro coupé',
     },
@@ -610,6 +614,7 @@ export const call: CallTexts = {
       rename: 'L’hôte n’autorise pas les participants à changer de nom.',
       share_files: 'L’hôte n’autorise pas les participants à partager des fichiers.',
       draw: 'L’hôte n’autorise pas les participants à dessiner.',
+      ask: 'L’hôte n’autorise pas les participants à poser des questions.',
       camera: 'L’hôte n’autorise pas les participants à activer leur caméra.',
     },
     noHands: 'L’hôte a désactivé la possibilité de lever la main.',
@@ -793,6 +798,7 @@ export const call: CallTexts = {
     ask: 'Poser une question',
     send: 'Envoyer',
     anonymous: 'Envoyer anonymement',
+    named: 'Tout le monde voit votre nom avec votre question.',
     asked: 'Nouvelle question',
     sent: 'Votre question a été envoyée aux hôtes.',
     somebody: 'Anonyme',
@@ -3389,7 +3395,8 @@ export const live: LiveTexts = {
     reason: 'Cette personne n’a pas donné son accord.',
   },
   webinar: {
-    privacy: 'Les autres participants ne voient votre nom que si vous écrivez ou montez sur scène.',
+    privacy:
+      'Les autres participants ne voient votre nom que si vous écrivez, montez sur scène ou activez votre micro ou votre caméra.',
     empty: 'Personne n’est encore sur scène.',
     invited:
       'L’hôte vous invite sur scène. Tout le monde verra votre nom, et vous pourrez activer votre micro et votre caméra.',

@@ -127,6 +127,8 @@ export const call: CallTexts = {
     joinWebinar: 'Entrar no webinar',
     webinar:
       'Este é um webinar. Os outros participantes não veem você, e sua câmera e seu microfone ficam desativados.',
+    joinsHidden:
+      'Os outros participantes não veem você. Você vai entrar com o microfone e a câmera desativados. Se ativar um deles, eles verão seu nome.',
     joinsMuted: 'Você vai entrar com o microfone desativado.',
     connected: 'Você já está nesta reunião em outro dispositivo.',
     switchHere: 'Mudar para cá',
@@ -548,6 +550,8 @@ export const call: CallTexts = {
       share_files: 'Compartilhar arquivos',
       draw: 'Desenhar em quadros brancos e telas compartilhadas',
       camera: 'Ativar a própria câmera',
+      ask: 'Fazer perguntas',
+      ask_anonymously: 'Fazer perguntas anônimas',
       see_attendees: 'Ver os outros participantes',
       join_unmuted: 'Os participantes entram silenciados',
     },
@@ -560,6 +564,7 @@ export const call: CallTexts = {
       rename: 'O anfitrião não permite que os participantes alterem o nome.',
       share_files: 'O anfitrião não permite que os participantes compartilhem arquivos.',
       draw: 'O anfitrião não permite que os participantes desenhem.',
+      ask: 'O anfitrião não permite que os participantes façam perguntas.',
       camera: 'O anfitrião não permite que os participantes ativem a câmera.',
     },
     noHands: 'O anfitrião desativou a opção de levantar a mão.',
@@ -740,6 +745,7 @@ export const call: CallTexts = {
     ask: 'Faça uma pergunta',
     send: 'Perguntar',
     anonymous: 'Perguntar anonimamente',
+    named: 'Todos veem seu nome junto com sua pergunta.',
     asked: 'Nova pergunta',
     sent: 'Sua pergunta foi enviada aos anfitriões.',
     somebody: 'Anônimo',
@@ -3323,7 +3329,8 @@ export const live: LiveTexts = {
     reason: 'Essa pessoa não concordou.',
   },
   webinar: {
-    privacy: 'Os outros participantes só veem seu nome se você escrever ou subir ao palco.',
+    privacy:
+      'Os outros participantes só veem seu nome se você escrever, subir ao palco ou ativar o microfone ou a câmera.',
     empty: 'Ainda não há ninguém no palco.',
     invited: 'O anfitrião convida você ao palco. Todos verão seu nome, e você poderá ativar o microfone e a câmera.',
     accept: 'Subir ao palco',

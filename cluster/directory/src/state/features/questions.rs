@@ -11,7 +11,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{Author, MeetingId, ParticipantId, Question, QuestionId, QuestionStatus};
+use crate::model::{Author, MeetingId, ParticipantId, Permission, Question, QuestionId, QuestionStatus};
 use crate::state::content::{ContentKind, HELD_FACTOR};
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::index::Index;
@@ -173,6 +173,10 @@ impl State {
             return Err(QuestionRejection::Disabled.into());
         }
         let occurrence = record.occurrence;
+        self.check_may_add(ContentKind::Questions, meeting, participant)?;
+        if anonymous {
+            self.check_permission(meeting, Some(participant), Permission::AskAnonymously)?;
+        }
         let asker = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         if !super::participants::is_visible(asker) {
             return Err(Rejection::NotConnected);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId, Source};
+use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId};
 use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
 use crate::state::{Applied, BreakoutRejection, LISTED_PARTICIPANTS_MAX, Rejection, State};
@@ -171,10 +171,9 @@ impl State {
         let second =
             self.linked_device(&participant).filter(|_| is_visible(&participant)).filter(stays_behind).cloned();
         let moved = Participant { room, asked_for_help_at, ..participant };
-        if returns && self.meeting(moved.meeting).is_some_and(|meeting| self.enters_muted(meeting, &moved)) {
-            self.mute_and_notify(moved, &[Source::Microphone]);
-        } else {
-            self.put_and_notify(moved);
+        match self.meeting(moved.meeting).filter(|_| returns).map(|meeting| self.muted_on_entry(meeting, &moved)) {
+            None | Some([]) => self.put_and_notify(moved),
+            Some(sources) => self.mute_and_notify(moved, sources),
         }
         if let Some(second) = second {
             self.put_in_room(Participant { assigned_room, ..second }, room);

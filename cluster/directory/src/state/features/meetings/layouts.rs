@@ -33,6 +33,8 @@ enum_layout!(Permission {
     8 since 5: Camera,
     9 since 5: JoinUnmuted,
     10 since 5: SeeAttendees,
+    11 since 6: Ask,
+    12 since 6: AskAnonymously,
 });
 struct_layout!(RecordingConfig {
     auto_record,

@@ -7,12 +7,16 @@
 use std::collections::BTreeSet;
 
 use crate::model::{
-    Meeting, MeetingId, Participant, ParticipantId, Permission, Role, Session, Source, SourceType, StageStatus,
+    Meeting, MeetingId, Participant, ParticipantId, Permission, PublishedTrack, Role, Session, Source, SourceType,
+    StageStatus,
 };
 use crate::state::{Rejection, State};
 
-/// For how many milliseconds after an arrival a new microphone track is muted on entry. Later, it is deliberate.
+/// For how many milliseconds after an arrival a new track is muted on entry. Later, it is deliberate.
 const ENTRY_MS: u64 = 15_000;
+
+/// The first cluster version in which a webinar's attendees always enter with microphone and camera off.
+const HIDDEN_ENTRY_SINCE: u8 = 6;
 
 impl State {
     /// Checks that a participant has a permission.
@@ -50,23 +54,55 @@ impl State {
                 | Permission::React
                 | Permission::ShareFiles
                 | Permission::Draw
-                | Permission::SeeAttendees => false,
+                | Permission::SeeAttendees
+                | Permission::Ask
+                | Permission::AskAnonymously => false,
             }
     }
 
-    /// Whether a participant is muted when they come into the main room.
-    pub(crate) fn enters_muted(&self, meeting: &Meeting, one: &Participant) -> bool {
-        !self.permits(meeting, one, Permission::JoinUnmuted) && !one.may_unmute
+    /// The sources that are muted when a participant comes into the main room. In a webinar, any unmuted track would put
+    /// an attendee on stage. An encoder is exempt from that, since it joins only to send and can't unmute itself.
+    pub(crate) fn muted_on_entry(&self, meeting: &Meeting, one: &Participant) -> &'static [Source] {
+        let is_hidden = !meeting.permits(one.role, Permission::SeeAttendees)
+            && one.stage != Some(StageStatus::Accepted)
+            && one.device.platform != "WHIP";
+        if is_hidden && self.cluster_version() >= HIDDEN_ENTRY_SINCE {
+            &[Source::Microphone, Source::Camera]
+        } else if self.permits(meeting, one, Permission::JoinUnmuted) || one.may_unmute {
+            &[]
+        } else {
+            &[Source::Microphone]
+        }
     }
 
-    /// Whether a microphone that is published now starts muted. A reload or a resume is no entry.
-    pub(crate) fn is_muted_on_entry(&self, meeting: &Meeting, one: &Participant) -> bool {
+    /// Mutes the tracks that start muted, among those published since `before`. Returns their sources.
+    pub(crate) fn mute_on_entry(
+        &self,
+        meeting: &Meeting,
+        one: &mut Participant,
+        before: &[PublishedTrack],
+    ) -> BTreeSet<Source> {
+        let sources = self.muted_on_entry(meeting, one);
+        if sources.is_empty() || !self.is_entering(one) {
+            return BTreeSet::new();
+        }
+        // A camera that is off has no track, so one that follows other tracks was turned on deliberately. Only LiveKit's
+        // clients always publish their tracks one by one.
+        let is_first = before.is_empty() || one.session.as_ref().is_some_and(|open| open.livekit.is_some());
+        let is_new = |source: &Source| {
+            before.iter().all(|track| track.source.first() != *source) && (is_first || *source != Source::Camera)
+        };
+        sources.iter().copied().filter(is_new).filter(|source| self.mute_tracks(one, *source, true)).collect()
+    }
+
+    /// Whether a participant has just arrived in the main room. A reload or a resume is no entry.
+    fn is_entering(&self, one: &Participant) -> bool {
         let is_arrival = |at| {
-            one.joined_at == Some(at) || self.absences_of(meeting.id, one.id).last().is_some_and(|away| away.to == at)
+            one.joined_at == Some(at) || self.absences_of(one.meeting, one.id).last().is_some_and(|away| away.to == at)
         };
         let is_entering =
             |open: &Session| self.now.millis_since(open.opened_at) < ENTRY_MS && is_arrival(open.opened_at);
-        self.enters_muted(meeting, one) && one.room.is_none() && one.session.as_ref().is_some_and(is_entering)
+        one.room.is_none() && one.session.as_ref().is_some_and(is_entering)
     }
 
     /// Stops the tracks that a participant may not publish. Returns the sources that were unmuted until now.

@@ -215,12 +215,7 @@ impl State {
         let knows_all = participant.muted.is_empty();
         // On the first publish, apply the mutes that hosts issued while the client was away and may not know about.
         let mut muted = if before.is_empty() { self.mute_returned(&mut participant) } else { BTreeSet::new() };
-        if self.is_muted_on_entry(record, &participant)
-            && before.iter().all(|track| track.source.first() != Source::Microphone)
-            && self.mute_tracks(&mut participant, Source::Microphone, true)
-        {
-            muted.insert(Source::Microphone);
-        }
+        muted.extend(self.mute_on_entry(record, &mut participant, &before));
         participant.muted.clear();
         if participant.session.as_ref().is_none_or(|open| open.tracks != before) {
             self.put_and_notify_muted(participant, muted);

@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::QUESTIONS_CAP;
-use crate::model::{Meeting, Participant, Question, QuestionId, QuestionStatus};
+use crate::model::{Meeting, Participant, Permission, Question, QuestionId, QuestionStatus};
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{
     Archiving, Audience, Coverage, Declaration, Details, Erasure, Expiry, Hold, Limit, Readable, Recorded, SegmentKind,
@@ -19,7 +19,7 @@ tables!(Questions {
 pub(crate) const CONTENT: Declaration = Declaration {
     tables: TABLES,
     audience: Audience::of::<Question>(),
-    permission: None,
+    permission: Some(Permission::Ask),
     close: Some(|state, meeting| state.unlink_anonymous_questions(meeting, |_| true)),
     expiry: Expiry::WithOccurrence(list),
     limit: Limit::Evicts {

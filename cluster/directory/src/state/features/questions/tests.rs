@@ -1,6 +1,7 @@
 //! Questions to the hosts.
 
-use crate::model::{Features, QuestionId, QuestionStatus};
+use crate::model::{Features, Permission, QuestionId, QuestionStatus};
+use crate::state::features::moderation::tests::permissions::permit;
 use crate::state::tests::*;
 use crate::state::{MeetingPatch, QUESTIONS_CAP, QuestionCommand, QuestionRejection};
 
@@ -73,6 +74,24 @@ fn hosts_can_turn_questions_off() {
     let patch = Arc::new(MeetingPatch { features: Some(features), ..MeetingPatch::default() });
     log.run(Command::UpdateMeeting { meeting: meeting(1), patch, expected: None });
     assert_eq!(log.run(ask(1, 1, 1, false, "Why?")), refused(QuestionRejection::Disabled.into()));
+}
+
+#[test]
+fn hosts_can_deny_attendees_anonymous_questions_or_all_of_them() {
+    let mut log = Log::denying(&[Permission::Chat]);
+    log.run(Command::SetClusterVersion { version: 6 });
+    let denied = |permission| refused(Rejection::PermissionDenied { permission });
+    assert_eq!(log.run(ask(1, 1, 2, true, "Why?")), Applied::Done, "a webinar has questions without a chat");
+    permit(&mut log, Permission::AskAnonymously, false);
+    assert_eq!(log.run(ask(1, 2, 2, true, "Why?")), denied(Permission::AskAnonymously));
+    assert_eq!(log.run(ask(1, 2, 2, false, "Why?")), Applied::Done);
+    permit(&mut log, Permission::AskAnonymously, true);
+    permit(&mut log, Permission::Ask, false);
+    for anonymous in [false, true] {
+        assert_eq!(log.run(ask(1, 3, 2, anonymous, "Why?")), denied(Permission::Ask));
+    }
+    assert_eq!(log.run(vote(1, 1, 2, true)), Applied::Done);
+    assert_eq!(log.run(ask(1, 3, 1, true, "Why?")), Applied::Done, "the host");
 }
 
 #[test]

@@ -94,6 +94,44 @@ fn going_back_also_mutes_someone_who_may_unmute_and_is_reconnecting() {
     assert_eq!(tracks(&log, 2), SILENT);
 }
 
+/// A webinar whose attendees may use microphone and camera, and in which participant 4 has just arrived.
+fn open_webinar(version: u8, platform: &str) -> Log {
+    let mut log = Log::denying(&[Permission::SeeAttendees]);
+    log.run(Command::SetClusterVersion { version });
+    log.add_guest(4, Device { platform: platform.to_owned(), ..Device::default() });
+    log
+}
+
+#[test]
+fn an_attendee_enters_a_webinar_unseen_and_can_then_turn_their_devices_on() {
+    let mut log = open_webinar(6, "web");
+    publish(&mut log, 4, &ALL_ON[..2]);
+    assert_eq!((tracks(&log, 4), asked(&log, 4)), (SILENT.to_vec(), SILENT.to_vec()));
+    assert_eq!(seen_by(&log, Some(2)), [1, 2]);
+    publish(&mut log, 4, &SILENT[..1]);
+    publish(&mut log, 4, &[SILENT[0], ALL_ON[1]]);
+    assert_eq!(seen_by(&log, Some(2)), [1, 2, 4], "the camera was turned on deliberately");
+}
+
+#[test]
+fn encoders_and_older_clusters_enter_a_webinar_with_their_tracks_on() {
+    for (version, platform) in [(6, "WHIP"), (5, "web")] {
+        let mut log = open_webinar(version, platform);
+        publish(&mut log, 4, &ALL_ON[..2]);
+        assert_eq!(tracks(&log, 4), ALL_ON[..2], "{version} {platform}");
+    }
+}
+
+#[test]
+fn an_attendee_returns_from_a_breakout_room_unseen() {
+    let mut log = open_webinar(6, "web");
+    breakouts::visit_room(&mut log, 1, 4, "Group");
+    publish(&mut log, 4, &ALL_ON[..2]);
+    assert_eq!(tracks(&log, 4), ALL_ON[..2]);
+    log.run(breakouts::set_open(1, false));
+    assert_eq!((log.member(4).room, tracks(&log, 4)), (None, SILENT.to_vec()));
+}
+
 #[test]
 fn the_stage_outlasts_a_lost_node_and_ends_with_leaving_or_a_new_role() {
     let mut log = webinar();
