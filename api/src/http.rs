@@ -29,6 +29,7 @@ pub(crate) mod page;
 pub(crate) mod participation;
 pub(crate) mod password_attempts;
 pub(crate) mod path;
+pub(crate) mod personal_data;
 pub(crate) mod policy;
 pub(crate) mod problem;
 pub(crate) mod provider_ids;

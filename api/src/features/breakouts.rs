@@ -1,5 +1,6 @@
 //! Breakout rooms.
 
 mod errors;
+pub(crate) mod personal_data;
 pub(crate) mod routes;
 pub(crate) mod view;

@@ -4,6 +4,7 @@ mod download;
 mod errors;
 pub(crate) mod media_types;
 pub(crate) mod names;
+pub(crate) mod personal_data;
 pub(crate) mod routes;
 pub(crate) mod upload;
 pub(crate) mod view;

@@ -1,5 +1,6 @@
 //! Export and erasure of personal data, and retention.
 
+mod content;
 mod export;
 mod occurrences;
 pub(crate) mod retention;

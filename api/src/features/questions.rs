@@ -1,5 +1,6 @@
 //! Questions to the hosts (Q&A).
 
 mod errors;
+pub(crate) mod personal_data;
 pub(crate) mod routes;
 pub(crate) mod view;

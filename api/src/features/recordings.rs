@@ -6,6 +6,7 @@ mod errors;
 mod files;
 mod gaps;
 pub(crate) mod media;
+pub(crate) mod personal_data;
 mod reader;
 pub(crate) mod routes;
 mod saved_name;

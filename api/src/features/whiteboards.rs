@@ -18,6 +18,7 @@ mod errors;
 mod exchange;
 mod export;
 mod live;
+pub(crate) mod personal_data;
 pub(crate) mod picture;
 pub(crate) mod routes;
 pub(crate) mod slides;

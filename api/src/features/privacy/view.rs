@@ -2,29 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use plenary_directory::model::{
-    MeetingId, MessageId, Participant, PollId, RecordingId, RoomId, TenantId, Timestamp, UserId, WhiteboardId,
-};
+use plenary_directory::model::{MeetingId, Participant, RecordingId, TenantId, Timestamp, UserId};
 use plenary_directory::state::{PersonIdentity, State};
-use plenary_protocol::QuestionInfo;
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Map, Value};
 
+use super::content::ExportedContent;
 use super::occurrences::ExpiredOccurrences;
 use crate::app::App;
 use crate::auth::MeetingCode;
 use crate::features::accounts::view::{AccountView, ApiKeyView, InvitationView, UserView};
-use crate::features::attendance::view::ExportedAttendance;
 use crate::features::audit::view::AuditEntryView;
 use crate::features::calendar_feeds::view::CalendarFeedView;
-use crate::features::chat::view::MessageView;
-use crate::features::files::view::SharedFile;
 use crate::features::mail::view::EmailView;
 use crate::features::meetings::view::MeetingView;
 use crate::features::participants::view::ParticipantView;
 use crate::features::profiles::view::ProfileView;
-use crate::features::quality::view::ExportedQuality;
 use crate::features::revocation::view::Revocations;
 
 /// The result of erasing a person's data.
@@ -81,29 +74,15 @@ pub(crate) struct ExpiringRecording {
 pub(crate) struct PersonalData {
     #[serde(flatten)]
     own: UserRecords,
+    #[serde(flatten)]
+    content: ExportedContent,
     /// The person's entries in the audit trail.
     actions: Vec<AuditEntryView>,
-    /// The person's times and activity in each occurrence that has ended.
-    attendance: Vec<ExportedAttendance>,
-    breakout_rooms: Vec<ExportedVisit>,
-    captions: Vec<ExportedCaption>,
-    consents: Vec<ExportedConsent>,
-    drawings: Vec<ExportedDrawing>,
-    files: Vec<Exported<SharedFile>>,
     /// The invitations to create an account that the person has not accepted.
     invitations: Vec<InvitationView>,
     keys: Vec<ApiKeyView>,
     mails: Vec<EmailView>,
     meetings_created: Vec<MeetingView>,
-    message_reactions: Vec<ExportedReactions>,
-    messages: Vec<Exported<MessageView>>,
-    participations: Vec<Participation>,
-    /// The measurements of the person's connections.
-    quality: Vec<ExportedQuality>,
-    /// The questions that the person asked or answered.
-    questions: Vec<Exported<QuestionInfo>>,
-    /// The person's votes, except in anonymous polls.
-    votes: Vec<ExportedVote>,
 }
 
 /// The records of each of a person's ids.
@@ -156,68 +135,6 @@ impl UserData {
             user_id: user.clone(),
         }
     }
-}
-
-/// A record with the id of its meeting.
-#[derive(Debug, Serialize, JsonSchema)]
-#[schemars(rename = "Exported{T}")]
-pub(super) struct Exported<T> {
-    pub(super) meeting_id: MeetingId,
-    #[serde(flatten)]
-    pub(super) record: T,
-}
-
-/// A stay in a breakout room.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedVisit {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) room_id: RoomId,
-    /// The room's name.
-    pub(crate) name: String,
-    pub(crate) entered_at: Timestamp,
-    pub(crate) left_at: Option<Timestamp>,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedCaption {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) text: String,
-    pub(crate) start: Timestamp,
-    pub(crate) end: Timestamp,
-    pub(crate) language: Option<String>,
-}
-
-/// An answer to the request for consent to be recorded.
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedConsent {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) agreed: bool,
-    pub(crate) answered_at: Timestamp,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedDrawing {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) whiteboard_id: WhiteboardId,
-    /// An Excalidraw element.
-    pub(crate) element: Map<String, Value>,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedReactions {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) message_id: MessageId,
-    /// The emojis with which the person reacted.
-    pub(crate) reactions: Vec<String>,
-}
-
-#[derive(Debug, Serialize, JsonSchema)]
-pub(crate) struct ExportedVote {
-    pub(crate) meeting_id: MeetingId,
-    pub(crate) poll_id: PollId,
-    pub(crate) question: String,
-    /// The texts of the chosen options.
-    pub(crate) choices: Vec<String>,
 }
 
 /// The person's participant record in one meeting.
