@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{MeetingStatus, Timestamp};
-use plenary_directory::state::{Attendee, State};
+use plenary_directory::state::{Attendee, ContentKind, State};
 
 use super::occurrence::{self, read_at};
 use super::roll::{Roll, Rows, table};
@@ -78,7 +78,7 @@ async fn attendance(
     consistency: Consistency,
     at: Option<Timestamp>,
 ) -> Result<(u64, AttendanceList), Problem> {
-    let state = request.check_read(consistency, Action::ViewAnalytics).await?;
+    let state = request.check_read(consistency, ContentKind::Attendance.readers()).await?;
     let (id, uses_directory) = (request.id, request.user.is_member());
     let sees_addresses =
         state.meeting(id).is_some_and(|meeting| request.user.standing(&state, meeting).sees_addresses());

@@ -1,7 +1,9 @@
 //! `/api/meeting/:meeting_id/captions`: reading, writing and deleting captions.
 
 use plenary_directory::model::{Caption, CaptionSource, ParticipantId, Permission, RoomId, Timestamp};
-use plenary_directory::state::{CAPTIONS_AT_ONCE, CaptionCommand, CaptionWriter, Command, Readable, State};
+use plenary_directory::state::{
+    CAPTIONS_AT_ONCE, CaptionCommand, CaptionWriter, Command, ContentKind, Readable, State,
+};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -71,7 +73,7 @@ async fn list(
     query: Parameters,
 ) -> Result<Streamed<Paged<CaptionList>>, Problem> {
     let (words, time, page) = parameters(query, |fields| Some(read_search(fields)))?;
-    let state = request.check_read(consistency, Action::ViewRecordings).await?;
+    let state = request.check_read(consistency, ContentKind::Captions.readers()).await?;
     let viewer = request.viewer(&state);
     let (revision, meeting, is_search) = (state.revision(), request.id, !words.is_empty());
     let write = move || {

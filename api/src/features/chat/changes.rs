@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use axum::extract::{FromRequestParts, Path};
 use axum::http::request::Parts;
 use plenary_directory::model::{MessageId, ParticipantId};
-use plenary_directory::state::{ChatRejection, Command};
+use plenary_directory::state::{ChatRejection, Command, ContentKind};
 
 use super::fields::{check_mentions, max_text, read_edit};
 use super::view::{MessageView, ReactionDetails, ReactionList, ReactionSender};
@@ -122,7 +122,7 @@ pub(crate) async fn reactions(
     request: ParticipantRequest,
     consistency: Consistency,
 ) -> Result<ApiResponse<ReactionList>, Problem> {
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Chat.readers()).await?;
     let ((sequence, _), _) = request.message(&state, message)?;
     let person = |id| ReactionSender { participant_id: id, participant_name: state.participant_name(request.id, id) };
     let viewer = request.viewer(&state);

@@ -8,11 +8,10 @@ use std::sync::Arc;
 use axum::Json;
 use plenary_calendar::zone::Zone;
 use plenary_directory::model::{ChatReader, DuplicateNames, MeetingId, Message, ParticipantId, Recording};
-use plenary_directory::state::{Readable, State, Viewer};
+use plenary_directory::state::{ContentKind, Readable, State, Viewer};
 
 use super::fields::{RoomChoice, read_room};
 use super::view::{ChatExport, MessageView};
-use crate::auth::Action;
 use crate::http::fields::Fields;
 use crate::http::file;
 use crate::http::participation::ParticipantRequest;
@@ -80,7 +79,7 @@ pub(crate) async fn export(
 ) -> Result<FileResponse<Json<ChatExport>>, Problem> {
     let Options { format, dialect, room, time } = parameters(query, read_options)?;
     let timezone = dialect.timezone.unwrap_or(Zone::UTC);
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Chat.readers()).await?;
     let (reader, viewer) = (request.chat_reader(&state, room)?, request.viewer(&state));
     let revision = state.revision();
     let chat = Chat { state, meeting: request.id, reader, viewer, time, marks_guests: true };

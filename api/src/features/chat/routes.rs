@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/chat`: the chat messages of a meeting.
 
 use plenary_directory::model::{ChatReader, FileId, Message, MessageId, Participant, ParticipantId};
-use plenary_directory::state::{ChatRejection, Command, FileRejection, Readable, SegmentKind, State};
+use plenary_directory::state::{ChatRejection, Command, ContentKind, FileRejection, Readable, SegmentKind, State};
 use uuid::Uuid;
 
 use super::fields::{
@@ -77,7 +77,7 @@ async fn list(
     query: Parameters,
 ) -> Result<ApiResponse<MessageList>, Problem> {
     let page = parameters(query, read_page)?;
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Chat.readers()).await?;
     let (id, reader) = (request.id, request.chat_reader(&state, page.room)?);
     let (me, viewer) = (reader.participant, request.viewer(&state));
     let sees = Message::filter(&state, &viewer);
@@ -106,7 +106,7 @@ async fn read(
     request: ParticipantRequest,
     consistency: Consistency,
 ) -> Result<ApiResponse<MessageView>, Problem> {
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Chat.readers()).await?;
     let ((sequence, message), me) = request.message(&state, message)?;
     Ok(ApiResponse::new(state.revision(), MessageView::new(&state, request.id, sequence, message, me)))
 }

@@ -8,14 +8,14 @@ use axum::http::{HeaderName, HeaderValue, StatusCode};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use plenary_directory::model::{File, FileId, StoredObject};
-use plenary_directory::state::{FileRejection, State};
+use plenary_directory::state::{ContentKind, FileRejection, State};
 
 use super::names::{self, disposition};
 use super::routes::image_type;
 use super::view::DownloadLink;
 use crate::app::App;
+use crate::auth::FileLink;
 use crate::auth::credential::Credential;
-use crate::auth::{Action, FileLink};
 use crate::client_address::ClientAddress;
 use crate::http::access::find_state;
 use crate::http::caller::{IdInMeeting, count_anonymous};
@@ -62,7 +62,7 @@ impl Reader {
         let found = |state: &State| self.check(state, id).map(drop);
         let state = match self {
             Self::Caller(request) => {
-                request.check_read(consistency, Action::UseChat).await?;
+                request.check_read(consistency, ContentKind::Files.readers()).await?;
                 find_state(&request.app, consistency, found).await?
             }
             Self::Link(app, _) => find_state(app, consistency, found).await?,
@@ -102,7 +102,7 @@ pub(crate) async fn link(
     site: Site,
 ) -> Result<ApiResponse<DownloadLink>, Problem> {
     let (app, now) = (request.app.clone(), request.app.services.clock.now());
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Files.readers()).await?;
     let viewer = request.viewer(&state);
     let account = request.password_revision(&state).filter(|_| viewer.participant.is_none());
     let (file, _) = Reader::Caller(Box::new(request)).find(consistency, id).await?;

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/files`: the files that people share in the chat, and images on whiteboards.
 
 use plenary_directory::model::{File, FileId};
-use plenary_directory::state::{Command, FileCommand, FileRejection};
+use plenary_directory::state::{Command, ContentKind, FileCommand, FileRejection};
 
 pub(crate) use super::media_types::image_type;
 use super::view::{FileList, SharedFile};
@@ -65,7 +65,7 @@ async fn list(
     query: Parameters,
 ) -> Result<Paged<FileList>, Problem> {
     let (time, page) = parameters(query, read_list)?;
-    let state = request.check_read(consistency, Action::UseChat).await?;
+    let state = request.check_read(consistency, ContentKind::Files.readers()).await?;
     let settings = &request.app.settings;
     let viewer = request.viewer(&state);
     // A file can be uploaded before an occurrence and sent during it.

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/polls`: polls and their votes.
 
 use plenary_directory::model::{PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor};
-use plenary_directory::state::{Command, POLL_OPTIONS_MAX, PollCommand, PollPatch, PollRejection, State};
+use plenary_directory::state::{Command, ContentKind, POLL_OPTIONS_MAX, PollCommand, PollPatch, PollRejection, State};
 use plenary_protocol::PollInfo;
 use uuid::Uuid;
 
@@ -81,7 +81,7 @@ async fn list(
     query: Parameters,
 ) -> Result<Streamed<Paged<MeetingPolls>>, Problem> {
     let (time, page) = parameters(query, read_list)?;
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Polls.readers()).await?;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
         let later = state.polls_after(viewer.meeting, page.after().copied());
@@ -98,7 +98,7 @@ async fn read(
     request: ParticipantRequest,
     consistency: Consistency,
 ) -> Result<ApiResponse<PollDetails>, Problem> {
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Polls.readers()).await?;
     let poll = id.and_then(|id| state.poll(request.id, id)).ok_or(PollRejection::NotFound)?;
     let view = PollDetails::new(&state, poll, &request.viewer(&state)).ok_or(PollRejection::NotFound)?;
     Ok(ApiResponse::new(state.revision(), view))

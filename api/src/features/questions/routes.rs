@@ -6,7 +6,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use plenary_directory::model::{Question, QuestionId, QuestionStatus};
-use plenary_directory::state::{Command, QuestionCommand, QuestionRejection, State, Viewer};
+use plenary_directory::state::{Command, ContentKind, QuestionCommand, QuestionRejection, State, Viewer};
 use plenary_protocol::QuestionInfo;
 use serde_json::json;
 use uuid::Uuid;
@@ -92,7 +92,7 @@ async fn list(
     query: Parameters,
 ) -> Result<Streamed<Paged<MeetingQuestions>>, Problem> {
     let (time, page) = parameters(query, read_list)?;
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Questions.readers()).await?;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
         let (keys, next) = page.take_from(sorted(&state, &viewer, time, page.after().copied()), |key| *key);

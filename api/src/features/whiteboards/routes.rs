@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{ParticipantId, SLIDES_MAX, SlideSize, Whiteboard, WhiteboardId};
-use plenary_directory::state::{Command, State, Viewer, WhiteboardCommand, WhiteboardRejection};
+use plenary_directory::state::{Command, ContentKind, State, Viewer, WhiteboardCommand, WhiteboardRejection};
 use uuid::Uuid;
 
 pub(crate) use super::export::{Export, MEDIA_TYPE, PICTURE_TYPE};
@@ -88,7 +88,7 @@ async fn list(
     query: Parameters,
 ) -> Result<ApiResponse<WhiteboardList>, Problem> {
     let time = parameters(query, |fields| Some(TimeRange::read(fields)))?;
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Whiteboards.readers()).await?;
     let viewer = request.viewer(&state);
     let is_visible = |one: &&Whiteboard| viewer.sees(&state, one);
     let is_in_time = |one: &&Whiteboard| {
@@ -104,7 +104,7 @@ async fn read(
     request: ParticipantRequest,
     consistency: Consistency,
 ) -> Result<ApiResponse<WhiteboardView>, Problem> {
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Whiteboards.readers()).await?;
     let view = WhiteboardView::new(&state, &request.viewer(&state), find(&request, &state, id)?);
     Ok(ApiResponse::new(state.revision(), view))
 }
@@ -253,7 +253,7 @@ async fn export(
     query: Parameters,
 ) -> Result<FileResponse, Problem> {
     let (format, page) = parameters(query, read_export)?;
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Whiteboards.readers()).await?;
     let id = find(&request, &state, id)?.id;
     if let Some(page) = page {
         find_page(&request, &state, Some(id), page, SlideSize::Small)?;

@@ -6,7 +6,7 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use futures_util::{StreamExt, stream};
 use plenary_directory::model::{SlideSize, StoredObject, WhiteboardId};
-use plenary_directory::state::{State, WhiteboardRejection};
+use plenary_directory::state::{ContentKind, State, WhiteboardRejection};
 
 use super::cache::SlideCache;
 use super::{Page, upload};
@@ -63,7 +63,7 @@ async fn list(
     request: ParticipantRequest,
     consistency: Consistency,
 ) -> Result<ApiResponse<SlideList>, Problem> {
-    let state = request.check_read(consistency, Action::TakePart).await?;
+    let state = request.check_read(consistency, ContentKind::Whiteboards.readers()).await?;
     let (deck, viewer) = (find(&request, &state, id)?, request.viewer(&state));
     let ready = deck.slides.as_ref().ok_or(WhiteboardRejection::NotSlides)?.ready;
     let pages = (1..=ready).filter_map(|number| Page::readable(&state, &viewer, deck, number, SlideSize::Small));

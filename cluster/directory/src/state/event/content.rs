@@ -1,8 +1,13 @@
-//! Removes copies of content from the outbox, since clients can ask for past events. Most events carry only ids.
+//! Removes expired and erased content from the outbox, since clients can ask for past events. Most events carry only ids.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::EventKind;
-use crate::model::MeetingId;
-use crate::state::State;
+use crate::model::{MeetingId, Participant, ParticipantId};
+use crate::state::content::ANONYMOUS;
+use crate::state::features::chat::is_anonymous_trace;
+use crate::state::{Event, PersonIdentity, State};
 
 impl State {
     /// Removes the events that contain expired messages and captions.
@@ -18,6 +23,73 @@ impl State {
         });
         for key in expired.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.outbox.remove(&key);
+        }
+    }
+
+    /// Removes names and chat messages from the events in the outbox. Events whose participant record has been
+    /// deleted are anonymised too, because they might belong to this person.
+    pub(crate) fn anonymise_events(
+        &mut self,
+        identity: &PersonIdentity,
+        records: &[Participant],
+        separate: &BTreeSet<(MeetingId, ParticipantId)>,
+    ) {
+        let (by_name, by_identity) = (self.cluster_version() < 2, self.cluster_version() >= 3);
+        // Cluster version 1 leaves messages in the outbox if their sender's record matched only by name.
+        let separate = separate.iter().copied().filter(|_| !by_name);
+        let left: BTreeSet<(MeetingId, ParticipantId)> =
+            records.iter().map(|record| (record.meeting, record.id)).chain(separate).collect();
+        let names: BTreeSet<&String> = records.iter().map(|record| &record.name).chain(&identity.names).collect();
+        let theirs = |meeting: MeetingId, id: ParticipantId| {
+            left.contains(&(meeting, id)) || self.participant(meeting, id).is_none() && self.archive(meeting).is_none()
+        };
+        let is_concerned = |event: &Event| match &event.kind {
+            EventKind::ParticipantChanged { meeting, entry } => {
+                theirs(*meeting, entry.participant) || by_name && names.contains(&entry.name)
+            }
+            EventKind::ParticipantsInvited { names: invited, .. } => invited.iter().any(|name| names.contains(name)),
+            EventKind::MessageSent { meeting, message } | EventKind::MessageChanged { meeting, message, .. } => {
+                let is_anonymous = is_anonymous_trace(message) || self.is_held(*meeting, &**message);
+                theirs(*meeting, message.participant) && !is_anonymous
+            }
+            EventKind::CaptionsAdded { meeting, captions } => captions.iter().any(|caption| {
+                let is_theirs = caption.participant.or(caption.writer).is_some_and(|one| theirs(*meeting, one));
+                is_theirs || !by_identity && names.contains(&caption.name)
+            }),
+            EventKind::MessageReactionsChanged { .. }
+            | EventKind::NodeChanged { .. }
+            | EventKind::MeetingChanged { .. }
+            | EventKind::ParticipantLeft { .. }
+            | EventKind::AudienceChanged { .. }
+            | EventKind::ParticipantRemoved { .. }
+            | EventKind::WaitingChanged { .. }
+            | EventKind::MuteRequested { .. }
+            | EventKind::AllMuted { .. }
+            | EventKind::Reacted { .. }
+            | EventKind::PollChanged { .. }
+            | EventKind::QuestionChanged { .. }
+            | EventKind::Voted { .. }
+            | EventKind::ListChanged { .. }
+            | EventKind::RecordingsChanged { .. }
+            | EventKind::StreamChanged { .. }
+            | EventKind::LiveCaptionsChanged { .. }
+            | EventKind::CaptionsChanged { .. }
+            | EventKind::NewObjectDeleted { .. } => false,
+        };
+        let concerned = self.outbox.iter().filter(|(_, event)| is_concerned(event));
+        let concerned: Vec<((u64, u32), Event)> = concerned.map(|(key, event)| (*key, Event::clone(event))).collect();
+        for (key, mut event) in concerned {
+            if let EventKind::ParticipantChanged { entry, .. } = &mut event.kind {
+                ANONYMOUS.clone_into(&mut entry.name);
+                entry.attributes.clear();
+            } else if let EventKind::ParticipantsInvited { names: invited, .. } = &mut event.kind {
+                let known = invited.iter_mut().filter(|name| names.contains(&**name));
+                known.for_each(|name| ANONYMOUS.clone_into(name));
+            } else {
+                self.outbox.remove(&key);
+                continue;
+            }
+            self.outbox.insert(key, Arc::new(event));
         }
     }
 }

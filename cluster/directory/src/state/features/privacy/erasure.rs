@@ -24,8 +24,7 @@ use crate::model::{
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::content::{ANONYMOUS, declarations};
 use crate::state::features::accounts::access::Cause;
-use crate::state::features::chat::is_anonymous_trace;
-use crate::state::{Applied, Event, EventKind, PersonIdentity, Rejection, State};
+use crate::state::{Applied, PersonIdentity, Rejection, State};
 
 /// The reason shown to a connected participant who is removed because their data is erased.
 const FORGOTTEN_REASON: &str = "you were forgotten here, as was asked for";
@@ -306,73 +305,6 @@ impl State {
             self.put_and_notify(Participant { name: ANONYMOUS.to_owned(), attributes: BTreeMap::new(), ..one });
         }
         ids
-    }
-
-    /// Removes names and chat messages from the events in the outbox. Events whose participant record has been
-    /// deleted are anonymised too, because they might belong to this person.
-    fn anonymise_events(
-        &mut self,
-        identity: &PersonIdentity,
-        records: &[Participant],
-        separate: &BTreeSet<(MeetingId, ParticipantId)>,
-    ) {
-        let (by_name, by_identity) = (self.cluster_version() < 2, self.cluster_version() >= 3);
-        // Cluster version 1 leaves messages in the outbox if their sender's record matched only by name.
-        let separate = separate.iter().copied().filter(|_| !by_name);
-        let left: BTreeSet<(MeetingId, ParticipantId)> =
-            records.iter().map(|record| (record.meeting, record.id)).chain(separate).collect();
-        let names: BTreeSet<&String> = records.iter().map(|record| &record.name).chain(&identity.names).collect();
-        let theirs = |meeting: MeetingId, id: ParticipantId| {
-            left.contains(&(meeting, id)) || self.participant(meeting, id).is_none() && self.archive(meeting).is_none()
-        };
-        let is_concerned = |event: &Event| match &event.kind {
-            EventKind::ParticipantChanged { meeting, entry } => {
-                theirs(*meeting, entry.participant) || by_name && names.contains(&entry.name)
-            }
-            EventKind::ParticipantsInvited { names: invited, .. } => invited.iter().any(|name| names.contains(name)),
-            EventKind::MessageSent { meeting, message } | EventKind::MessageChanged { meeting, message, .. } => {
-                let is_anonymous = is_anonymous_trace(message) || self.is_held(*meeting, &**message);
-                theirs(*meeting, message.participant) && !is_anonymous
-            }
-            EventKind::CaptionsAdded { meeting, captions } => captions.iter().any(|caption| {
-                let is_theirs = caption.participant.or(caption.writer).is_some_and(|one| theirs(*meeting, one));
-                is_theirs || !by_identity && names.contains(&caption.name)
-            }),
-            EventKind::MessageReactionsChanged { .. }
-            | EventKind::NodeChanged { .. }
-            | EventKind::MeetingChanged { .. }
-            | EventKind::ParticipantLeft { .. }
-            | EventKind::AudienceChanged { .. }
-            | EventKind::ParticipantRemoved { .. }
-            | EventKind::WaitingChanged { .. }
-            | EventKind::MuteRequested { .. }
-            | EventKind::AllMuted { .. }
-            | EventKind::Reacted { .. }
-            | EventKind::PollChanged { .. }
-            | EventKind::QuestionChanged { .. }
-            | EventKind::Voted { .. }
-            | EventKind::ListChanged { .. }
-            | EventKind::RecordingsChanged { .. }
-            | EventKind::StreamChanged { .. }
-            | EventKind::LiveCaptionsChanged { .. }
-            | EventKind::CaptionsChanged { .. }
-            | EventKind::NewObjectDeleted { .. } => false,
-        };
-        let concerned = self.outbox.iter().filter(|(_, event)| is_concerned(event));
-        let concerned: Vec<((u64, u32), Event)> = concerned.map(|(key, event)| (*key, Event::clone(event))).collect();
-        for (key, mut event) in concerned {
-            if let EventKind::ParticipantChanged { entry, .. } = &mut event.kind {
-                ANONYMOUS.clone_into(&mut entry.name);
-                entry.attributes.clear();
-            } else if let EventKind::ParticipantsInvited { names: invited, .. } = &mut event.kind {
-                let known = invited.iter_mut().filter(|name| names.contains(&**name));
-                known.for_each(|name| ANONYMOUS.clone_into(name));
-            } else {
-                self.outbox.remove(&key);
-                continue;
-            }
-            self.outbox.insert(key, Arc::new(event));
-        }
     }
 
     /// Replaces the person as the creator of meetings, and removes them from all invitations and from the texts of their
