@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Project rules that the compiler does not check: which modules stay free of I/O, that no import cycle joins two top-level
-modules or two features, and that the files and links in the documentation exist. Prints each violation with its fix, and
-exits with 1 if there is one.
+modules or two features, that the directory's features keep their layers, and that the files and links in the
+documentation exist. Prints each violation with its fix, and exits with 1 if there is one.
 
 `--self-test` only checks that an example violation of each rule is detected.
 """
@@ -13,6 +13,7 @@ import sys
 
 from config_reference import outdated_reference
 from doc_links import broken_links, broken_links_of
+from feature_layers import upward_calls, upward_calls_of
 from import_cycles import cycles, cycles_of, features_of
 from rust_source import is_test_file, product_code
 
@@ -88,7 +89,12 @@ def missing_files():
 
 
 def self_test():
+    method = {"a.rs": "impl State {\n    pub fn f(&self) {}\n}\n", "b/inner.rs": "fn g() { self\n.f() }"}
+    function = {"a.rs": "pub(crate) fn f() {}\n", "b.rs": "use crate::state::features::a::{A, f};"}
     planted = [
+        upward_calls_of(method, ["b", "a"]),
+        upward_calls_of(function, ["a b"]),
+        upward_calls_of(method, ["a"]),
         missing_files_of("x.md", "see `state/gone.rs`\n", ["cluster/src/state/here.rs"]),
         purity_of("x.rs", "use tokio::net::UdpSocket;\n"),
         purity_of("x.rs", "let now = Instant::now();\n"),
@@ -102,6 +108,8 @@ def self_test():
         broken_links_of("docs/a.md", {"docs/a.md": "[b](../b.md#two)", "b.md": "# One"}),
     ]
     clean = [
+        upward_calls_of(method, ["a", "b"]),
+        upward_calls_of(function, ["a+b"]),
         missing_files_of("x.md", "see `state/here.rs` and `here.rs`\n", ["cluster/src/state/here.rs"]),
         purity_of("x.rs", "// tokio::spawn\nlet a = 1;\n#[cfg(test)]\nmod tests { use std::thread; }\n"),
         cycles_of("x", {"a.rs": "use crate::b;", "b.rs": "// crate::a\n#[cfg(test)]\nuse crate::a;", "b/tests.rs": "use crate::a;"}),
@@ -116,7 +124,7 @@ def self_test():
 def main():
     breaches = self_test()
     if "--self-test" not in sys.argv[1:]:
-        breaches += [*purity(), *cycles(), *missing_files(), *broken_links(), *outdated_reference()]
+        breaches += [*purity(), *cycles(), *upward_calls(), *missing_files(), *broken_links(), *outdated_reference()]
     print("\n".join(breaches), end="\n" if breaches else "")
     sys.exit(1 if breaches else 0)
 

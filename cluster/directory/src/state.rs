@@ -20,12 +20,14 @@ mod event_log;
 mod eviction;
 mod feature;
 mod features;
+mod growth;
 mod idempotency;
 mod index;
 mod invariant;
 mod objects;
 mod pending_resume;
 mod preview;
+mod records;
 mod rejection;
 mod restore;
 mod tables;
@@ -40,6 +42,7 @@ use std::sync::Arc;
 
 pub use access::actions::{Action, allows, allows_room_token};
 pub use access::decisions::Denial;
+pub use access::periods::Periods;
 pub use access::{Place, Principal, Standing};
 pub use archives::content::Content;
 use archives::deferred::Deferred;
@@ -68,10 +71,8 @@ pub use event_log::OUTBOX_CAP;
 use feature::{FeatureCommand, Growth, Hooks};
 pub use features::FeatureRejection;
 pub use features::accounts::appointments::{RoleReport, RoleSource};
-pub use features::accounts::identity::{LINKED_IDS_MAX, PersonIdentity};
 pub use features::accounts::import::{IMPORT_MAX, Import, InvitedPerson};
 pub use features::accounts::maker_rights::{Demotion, SuspendedKey};
-pub use features::accounts::makers::Secret;
 pub use features::accounts::rejection::AccountRejection;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
 pub use features::agenda::{AgendaCommand, HIDDEN_MEETINGS_MAX};
@@ -114,9 +115,9 @@ pub use features::moderation::waiting_room::WaitingRoomMessage;
 pub use features::nodes::MembershipStatus;
 pub use features::nodes::settings::{RECORDING_RETENTION_KEY, SettingDifferences, is_retention_key};
 pub use features::participants::attributes::ATTRIBUTES_BYTES_MAX;
-pub use features::participants::periods::Periods;
-pub use features::participants::presence::Stay;
 pub use features::participants::roster::RosterEntry;
+pub use features::people::identity::{LINKED_IDS_MAX, PersonIdentity};
+pub use features::people::secrets::Secret;
 pub use features::placement::NodeChoice;
 pub use features::platforms::callbacks::{Callback, CallbackKind};
 pub use features::platforms::documents::{DOCUMENTS_MAX, Document};
@@ -166,6 +167,7 @@ pub use idempotency::REQUESTS_CAP;
 use index::Index;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use pending_resume::PendingResume;
+pub use records::presence::Stay;
 pub use rejection::Rejection;
 use tables::Table;
 pub use tables::digest::Digest;
@@ -358,10 +360,10 @@ macro_rules! for_each_table {
             /// The cluster time before a jump that is not confirmed; at most one row. See [`State::time_jump`].
             215 since 4: time_jumps: Table<u32, Timestamp> => kept,
             /// The user or API key that made each secret. A row is removed with its secret.
-            220 since 4: makers: Table<crate::state::features::accounts::makers::SecretKey, (TenantId, UserId)> => kept,
+            220 since 4: makers: Table<crate::state::features::people::secrets::SecretKey, (TenantId, UserId)> => kept,
             /// The rows of `makers`, by maker.
-            221 since 4: made_secrets: Table<((TenantId, UserId), crate::state::features::accounts::makers::SecretKey), Secret> => kept,
-            222 since 4: disablings: Table<(TenantId, UserId), crate::state::features::accounts::access::Disabling> => kept,
+            221 since 4: made_secrets: Table<((TenantId, UserId), crate::state::features::people::secrets::SecretKey), Secret> => kept,
+            222 since 4: disablings: Table<(TenantId, UserId), crate::state::features::people::accounts::Disabling> => kept,
             /// See [`State::former_names`]; never empty.
             223 since 4: former_names: Table<(TenantId, UserId), Vec<String>> => kept,
             /// The labels of the sessions that identity providers have ended, and of their requests to do so.

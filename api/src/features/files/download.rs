@@ -76,7 +76,7 @@ impl Reader {
             Self::Link(_, link) => link.meeting,
         };
         let is_readable = |file: &&File| match self {
-            Self::Caller(request) => request.viewer(state).sees(state, file),
+            Self::Caller(request) => request.viewer(state).sees(state, *file),
             Self::Link(app, link) => link.file == id && is_valid(app, state, link, file),
         };
         let file = state.file(meeting, id).filter(is_readable).ok_or(FileRejection::NotFound)?;

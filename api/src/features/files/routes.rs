@@ -73,7 +73,7 @@ async fn list(
     let is_in_time = |file: &File| time.contains(sent_at(file).unwrap_or(file.uploaded_at));
     let later = state
         .files_after(request.id, page.after().copied())
-        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees(&state, file));
+        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees(&state, *file));
     let (files, next) = page.take_from(later, |file| file.info.id);
     let free = state.free_storage(request.id, settings.storage_quota);
     let data = FileList {

@@ -317,7 +317,7 @@ impl FileSources<'_> {
         let viewer = self.viewer();
         self.state
             .whiteboards(self.recording.meeting)
-            .filter(move |one| one.belongs_to(self.recording) && viewer.sees(self.state, one))
+            .filter(move |one| one.belongs_to(self.recording) && viewer.sees(self.state, *one))
     }
 }
 

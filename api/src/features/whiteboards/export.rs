@@ -146,7 +146,7 @@ impl Export {
 /// embedded twice.
 fn image(state: &State, viewer: &Viewer, written: &str) -> Option<Image> {
     let id = written.parse::<FileId>().ok().filter(|id| id.to_string() == written)?;
-    let file = state.file(viewer.meeting, id).filter(|file| viewer.sees(state, file))?;
+    let file = state.file(viewer.meeting, id).filter(|file| viewer.sees(state, *file))?;
     Image::new(&file.info, state.object(viewer.meeting, id)?)
 }
 

@@ -90,7 +90,7 @@ async fn list(
     let time = parameters(query, |fields| Some(TimeRange::read(fields)))?;
     let state = request.check_read(consistency, ContentKind::Whiteboards.readers()).await?;
     let viewer = request.viewer(&state);
-    let is_visible = |one: &&Whiteboard| viewer.sees(&state, one);
+    let is_visible = |one: &&Whiteboard| viewer.sees(&state, *one);
     let is_in_time = |one: &&Whiteboard| {
         time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
     };
@@ -213,7 +213,7 @@ pub(super) fn find<'s>(
 ) -> Result<&'s Whiteboard, Problem> {
     let viewer = request.viewer(state);
     let whiteboard = id.and_then(|id| state.whiteboard(request.id, id));
-    let visible = whiteboard.filter(|one| viewer.sees(state, one));
+    let visible = whiteboard.filter(|one| viewer.sees(state, *one));
     visible.ok_or_else(|| WhiteboardRejection::NotFound.into())
 }
 

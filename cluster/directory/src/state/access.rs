@@ -10,6 +10,7 @@ mod addresses;
 pub(crate) mod commands;
 pub(crate) mod decisions;
 mod entry;
+pub(crate) mod periods;
 mod viewer;
 
 use std::cell::OnceCell;

@@ -28,9 +28,9 @@ pub use command::ArchiveCommand;
 use uuid::Uuid;
 
 use super::content::declarations;
-use super::features::participants::is_present;
 use super::index::is_live;
 use super::invariant::ensure;
+use super::records::participants::is_present;
 use super::{Command, MemoryPressure, Rejection, State};
 use crate::format::struct_layout;
 use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, TenantId, Timestamp, UserId};

@@ -37,16 +37,18 @@ pub(crate) enum Growth<'c> {
     Content(MeetingId),
 }
 
-/// A feature's part in the erasure of users and in the leader's maintenance. Content has a
-/// [declaration](super::content::Declaration) instead. Begin with [`Hooks::NONE`].
+/// How a feature reacts to what a lower layer does. Content has a [declaration](super::content::Declaration) instead.
+/// Begin with [`Hooks::NONE`].
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Hooks {
     /// Deletes a user's own rows, when the user is erased or their account is removed.
     pub(crate) erase_user: fn(&mut State, &TenantId, &UserId),
+    /// Applies a tenant's new policy to the feature's rows.
+    pub(crate) policy_changed: fn(&mut State, &TenantId),
     /// The commands that are due at a time. The leader asks several times a second, so this has to use an index.
     pub(crate) due: fn(&State, Timestamp) -> Vec<Command>,
 }
 
 impl Hooks {
-    pub(crate) const NONE: Self = Self { erase_user: |_, _, _| (), due: |_, _| Vec::new() };
+    pub(crate) const NONE: Self = Self { erase_user: |_, _, _| (), policy_changed: |_, _| (), due: |_, _| Vec::new() };
 }

@@ -23,6 +23,7 @@ pub(crate) mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
 pub(crate) mod participants;
+pub(crate) mod people;
 pub(crate) mod placement;
 pub(crate) mod platforms;
 pub(crate) mod policies;
@@ -34,6 +35,7 @@ pub(crate) mod questions;
 pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub(crate) mod recordings;
+pub(crate) mod stays;
 pub(crate) mod streams;
 pub(crate) mod webhooks;
 pub(crate) mod webinars;
@@ -56,6 +58,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     livekit::HOOKS,
     handover::HOOKS,
     platforms::HOOKS,
+    accounts::maker_rights::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].

@@ -4,12 +4,14 @@
 //! records.
 
 pub(crate) mod lookup;
+pub(crate) mod nodes;
 mod participants;
 mod references;
 
 use std::sync::Arc;
 
 use lookup::{Lookup, terms_of_mail};
+use nodes::NodeIndex;
 use references::References;
 use sha2::{Digest as _, Sha256};
 
@@ -21,12 +23,11 @@ use super::eviction::{EvictionIndex, List};
 use super::features::analytics::engagement::DepartedTotals;
 use super::features::audit::AuditChain;
 use super::features::chat::ChatSize;
-use super::features::nodes::index::NodeIndex;
-use super::features::participants::is_visible;
 use super::features::placement::Reservations;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
 use super::objects::{ContentOf, StorageUse};
+use super::records::participants::is_visible;
 use super::tables::{Merge, Set, Table};
 use crate::model::{
     Account, DeliveryId, ElementId, FileId, InvitationId, Mail, MailId, MailKind, MailStatus, Meeting, MeetingId,

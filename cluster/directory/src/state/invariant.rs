@@ -1,8 +1,11 @@
 //! Invariants of the state. Debug builds check them after each applied entry.
 
+use std::collections::BTreeSet;
+
 use super::content::{ContentKind, Declaration, declarations};
 use super::index::Index;
-use super::{OUTBOX_CAP, OUTCOMES_CAP, Proposal, State};
+use super::{OUTBOX_CAP, OUTCOMES_CAP, Proposal, State, is_archive_file};
+use crate::model::{FileId, MeetingId};
 
 /// Debug builds skip the check if the state has more records than this, because the check reads every record.
 const CHECKED_UP_TO: usize = 2000;
@@ -61,6 +64,7 @@ impl State {
             ensure((tables.have_owners)(self), || format!("the rows of {kind:?} belong to existing records"))?;
             check(self)?;
         }
+        self.check_objects()?;
         self.check_breakouts()?;
         self.check_streams()?;
         self.check_mails()?;
@@ -69,6 +73,19 @@ impl State {
         ensure(!self.removed.keys().any(|id| self.is_member(*id)), || "removed nodes are not members".to_owned())?;
         self.check_bounds()?;
         self.check_audit()
+    }
+
+    fn check_objects(&self) -> Result<(), String> {
+        let recorded: BTreeSet<(MeetingId, FileId)> = self.recorded_files().collect();
+        let is_used = |file: &(MeetingId, FileId)| {
+            self.files.contains_key(file)
+                || recorded.contains(file)
+                || self.documents.contains_key(file)
+                || self.archive(file.0).is_some()
+                || is_archive_file(file.1)
+        };
+        let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
+        ensure(are_used, || "stored objects belong to recordings or files".to_owned())
     }
 
     fn check_bounds(&self) -> Result<(), String> {

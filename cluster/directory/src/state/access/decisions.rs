@@ -1,9 +1,9 @@
 //! What a person may do and read in a meeting.
 
 use super::actions::{Action, allows, allows_room_token};
+use super::periods::sees_everything;
 use super::{Place, Standing};
 use crate::model::{ParticipantStatus, Role, Timestamp};
-use crate::state::features::participants::periods::sees_everything;
 use crate::state::{Periods, Rejection};
 
 /// Why a person may not perform an action.

@@ -4,7 +4,9 @@ use super::Declaration;
 use super::tables::other_tables;
 use crate::format::enum_layout;
 use crate::model::WhiteboardId;
-use crate::state::features::{attendance, captions, chat, files, polls, quality, questions, recordings, whiteboards};
+use crate::state::features::{
+    attendance, captions, chat, files, polls, quality, questions, recordings, stays, whiteboards,
+};
 
 macro_rules! content_kinds {
     ($($(#[$doc:meta])* $kind:ident: $declaration:path,)+) => {
@@ -24,7 +26,7 @@ macro_rules! content_kinds {
 // releases. Rules that delete go backwards, so that a kind still finds the ones that it refers to.
 content_kinds! {
     /// When each participant was in which room.
-    Stays: attendance::stays::CONTENT,
+    Stays: stays::CONTENT,
     Polls: polls::content::CONTENT,
     Chat: chat::content::CONTENT,
     /// Files in the chat, images on whiteboards, and the pages of decks.

@@ -3,7 +3,6 @@
 pub(crate) mod access;
 mod api_keys;
 pub(crate) mod appointments;
-pub(crate) mod identity;
 pub(crate) mod import;
 mod invitation_mails;
 mod issued;
@@ -11,7 +10,6 @@ mod key_roles;
 mod lost_webhooks;
 pub(crate) mod maker_rights;
 pub(crate) mod makers;
-mod people;
 pub(crate) mod rejection;
 mod user_types;
 
@@ -24,15 +22,14 @@ use std::sync::Arc;
 use self::access::Cause;
 use self::appointments::RoleReport;
 use self::import::{Import, InvitedPerson};
-use self::makers::Secret;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     Account, ApiKey, Author, Invitation, InvitationId, KeyId, MailQuota, MeetingId, Person, TenantId, UserId,
 };
+use crate::state::features::people::secrets::Secret;
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_invitation};
-use crate::state::{AccountRejection, FeatureCommand, PersonIdentity};
-use crate::state::{Applied, Properties, Rejection, State};
+use crate::state::{AccountRejection, Applied, FeatureCommand, PersonIdentity, Properties, Rejection, State};
 
 /// The maximum number of open invitations per tenant, enough for two imports of the largest size. Expired invitations
 /// don't count.
@@ -221,59 +218,9 @@ impl FeatureCommand for AccountCommand {
 }
 
 impl State {
-    #[must_use]
-    pub fn account(&self, tenant: &TenantId, id: &UserId) -> Option<&Account> {
-        self.accounts.get(&(tenant.clone(), id.clone())).map(|account| &**account)
-    }
-
-    /// The tenant's account with this email address.
-    #[must_use]
-    pub fn account_at(&self, email: &str, tenant: &TenantId) -> Option<&Account> {
-        self.accounts_at(email).find(|account| account.tenant == *tenant)
-    }
-
-    /// The accounts with this email address: at most one per tenant.
-    pub fn accounts_at(&self, email: &str) -> impl Iterator<Item = &Account> {
-        let email = email.to_lowercase();
-        let known = self.index.accounts.range((email.clone(), None)..).take_while(move |((at, _), _)| *at == email);
-        known.filter_map(|((_, of), id)| self.account(of.as_ref()?, id))
-    }
-
-    /// The accounts of a tenant, by id.
-    pub fn accounts(&self, tenant: &TenantId) -> impl Iterator<Item = &Account> {
-        self.accounts_after(tenant, None)
-    }
-
-    /// The accounts of a tenant with an id after `after`, by id.
-    pub fn accounts_after(&self, tenant: &TenantId, after: Option<&UserId>) -> impl Iterator<Item = &Account> {
-        let after = after.map(|id| (tenant.clone(), id.clone()));
-        self.accounts.prefixed(tenant, after.as_ref()).map(|(_, account)| &**account)
-    }
-
-    /// An invitation, which may have expired.
-    #[must_use]
-    pub fn invitation(&self, id: InvitationId) -> Option<&Invitation> {
-        self.invitations.get(&id).map(|invitation| &**invitation)
-    }
-
     /// The invitations of a tenant, oldest first. Some may have expired.
     pub fn invitations(&self, tenant: &TenantId) -> impl Iterator<Item = &Invitation> {
         self.find_invitations(&Term::Invitations(tenant)).filter(move |one| one.tenant == *tenant)
-    }
-
-    /// The invitations to an email address, oldest first. Some may have expired.
-    pub fn invitations_to(&self, tenant: &TenantId, address: &str) -> impl Iterator<Item = &Invitation> + use<'_> {
-        let found = self.find_invitations(&Term::InvitationsTo(tenant, address.to_lowercase().into()));
-        let is_to = |one: &&Invitation| {
-            one.tenant == *tenant
-                && one.email.as_ref().is_some_and(|email| email.to_lowercase() == address.to_lowercase())
-        };
-        found.filter(is_to).collect::<Vec<_>>().into_iter()
-    }
-
-    /// The invitations that may match a term, oldest first.
-    pub(crate) fn find_invitations(&self, term: &Term<'_>) -> impl Iterator<Item = &Invitation> + use<'_> {
-        self.index.lookup.find(term).filter_map(|id| self.invitation(InvitationId::from_uuid(id)))
     }
 
     fn invite_user(&mut self, invitation: &Invitation, by: Option<&UserId>) -> Result<Applied, Rejection> {
@@ -378,16 +325,6 @@ impl State {
         };
         self.end_access(&identity, Cause::Removed, keep, by);
         Ok(Applied::Done)
-    }
-
-    /// Whether a user has an account, a profile, or a record of their secrets, former names or disabling.
-    pub(crate) fn has_account_data(&self, tenant: &TenantId, user: &UserId) -> bool {
-        self.account(tenant, user).is_some()
-            || self.profile(tenant, user).is_some()
-            || self.recorded_secrets(tenant, user).next().is_some()
-            || !self.former_names(tenant, user).is_empty()
-            || self.disabled_at(tenant, user).is_some()
-            || self.has_appointment(tenant, user)
     }
 
     /// Whether a user has an account or uses single sign-on. Others depend on the tokens of an application.

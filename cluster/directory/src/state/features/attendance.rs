@@ -8,18 +8,20 @@
 mod absentees;
 pub(crate) mod content;
 mod returns;
-pub(crate) mod stays;
 
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 pub use absentees::Absentee;
 pub(crate) use returns::Return;
 
 use crate::format::struct_layout;
-use crate::model::{Activity, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp, Whiteboard};
+use crate::model::{
+    Activity, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, TenantId, Timestamp, UserId, Whiteboard,
+};
 use crate::state::State;
 use crate::state::features::analytics::engagement::engagement;
 use crate::state::index::is_live;
@@ -257,5 +259,25 @@ impl State {
         if !held.is_empty() {
             self.archived_occurrences.insert(meeting, held.into());
         }
+    }
+
+    /// The occurrences of a tenant's meetings that began in a period and have ended, with the creator of each meeting.
+    pub fn held_in<'s>(
+        &'s self,
+        tenant: &'s TenantId,
+        period: &'s Range<Timestamp>,
+    ) -> impl Iterator<Item = (UserId, Vec<HeldOccurrence>)> {
+        let within = move |all: &[HeldOccurrence]| {
+            let found: Vec<_> = all.iter().filter(|one| period.contains(&one.started_at)).copied().collect();
+            Some(found).filter(|found| !found.is_empty())
+        };
+        let resident = self.meetings().filter(move |one| one.tenant == *tenant && one.started_at.is_some());
+        let resident = resident
+            .filter_map(move |one| within(&self.held_occurrences(one.id)).map(|all| (one.creator.clone(), all)));
+        let archived = self.archived_occurrences.iter().filter_map(move |(id, all)| {
+            let all = within(all)?;
+            Some((self.creator_in(tenant, *id)?, all))
+        });
+        resident.chain(archived)
     }
 }

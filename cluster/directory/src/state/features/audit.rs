@@ -14,6 +14,7 @@ use crate::format::struct_layout;
 use crate::model::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, SubjectId, TenantId, UserId};
 use crate::state::command::metadata::AuditAction;
 use crate::state::eviction::{Group, Size, Writer};
+use crate::state::features::handover::HandoverCommand;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
 use crate::state::{AccountCommand, Applied, Command, ProfileCommand, State};
@@ -297,6 +298,29 @@ impl State {
         let known = self.subjects.keys().any(|(_, subject)| self.is_forgotten(*subject));
         ensure(!known, || "forgotten subjects are not linked to users".to_owned())?;
         ensure(self.forgot_at <= self.revision, || "the last entry that forgot somebody was applied".to_owned())
+    }
+
+    /// The audit subjects of the user whom a command is about and of the recipient; 0 for a user who has none.
+    pub(crate) fn about_handover(&self, command: &HandoverCommand) -> String {
+        let (tenant, users) = match command {
+            HandoverCommand::Transfer { tenant, to, .. } => (tenant, [to, to]),
+            HandoverCommand::TransferAll { tenant, from, to } | HandoverCommand::Link { tenant, from, to } => {
+                (tenant, [from, to])
+            }
+        };
+        users.map(|user| self.subject(tenant, user).map_or(0, |subject| subject.number()).to_string()).join(">")
+    }
+
+    pub(crate) fn is_forgotten(&self, subject: SubjectId) -> bool {
+        self.forgotten.contains_key(&subject)
+    }
+
+    /// Makes every node delete the key of a subject.
+    pub(crate) fn revoke_subject_key(&mut self, subject: SubjectId) {
+        if let Some(before) = self.forgotten.insert(subject, self.revision) {
+            self.index.forgotten.remove(&(before, subject));
+        }
+        self.index.forgotten.insert((self.revision, subject));
     }
 }
 

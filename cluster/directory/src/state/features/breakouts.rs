@@ -182,12 +182,6 @@ pub(crate) const HOOKS: Hooks = Hooks {
 };
 
 impl State {
-    /// The breakout rooms of a meeting, if it has any.
-    #[must_use]
-    pub fn breakouts(&self, meeting: MeetingId) -> Option<&Breakouts> {
-        self.breakouts.get(&meeting).map(|breakouts| &**breakouts)
-    }
-
     /// The meetings whose breakout rooms are due to close.
     fn due_breakouts(&self, now: Timestamp) -> impl Iterator<Item = MeetingId> {
         self.index.closing_breakouts.iter().take_while(move |(at, _)| *at <= now).map(|(_, meeting)| *meeting)

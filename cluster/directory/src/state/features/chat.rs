@@ -21,9 +21,9 @@ pub use reactions::{CHAT_REACTIONS_MAX, MESSAGE_EMOJIS_MAX};
 
 use crate::model::{
     ChatReader, ChatScope, FileId, MeetingId, Mentions, Message, MessageId, Participant, ParticipantId, PrivateChat,
-    RoomId,
 };
 use crate::state::index::Index;
+use crate::state::records::participants::is_visible;
 use crate::state::tables::{SortKey, Table};
 use crate::state::{Applied, ChatRejection, ContentKind, EventContent, EventKind, Rejection, State, WebhookEvent};
 
@@ -133,15 +133,6 @@ impl State {
         ChatReader { participant, room: participant.and_then(|id| self.participant(meeting, id)?.room) }
     }
 
-    /// Whether a participant may read a breakout room's chat. Hosts and anyone who has visited the room may read it.
-    /// Being an acting host is not enough.
-    #[must_use]
-    pub fn may_read_room(&self, meeting: MeetingId, participant: ParticipantId, room: RoomId) -> bool {
-        let role = |one: &Participant| if self.cluster_version() >= 3 { one.assigned_role() } else { one.role };
-        self.participant(meeting, participant).is_some_and(|one| role(one).can_moderate())
-            || self.room_visits_of(meeting, participant).any(|visit| visit.room == room)
-    }
-
     /// Whether a participant may read a message, regardless of their current room.
     #[must_use]
     pub fn may_read_message(&self, meeting: MeetingId, participant: Option<ParticipantId>, message: &Message) -> bool {
@@ -185,7 +176,7 @@ impl State {
         let known = |id| self.participant(meeting, id).ok_or(Rejection::ParticipantNotFound);
         message.to.map(known).transpose()?;
         let mut participant = known(message.participant)?.clone();
-        if !super::participants::is_visible(&participant) {
+        if !is_visible(&participant) {
             return Err(Rejection::NotConnected);
         }
         let here = participant.room.map_or(ChatScope::MainRoom, ChatScope::BreakoutRoom);

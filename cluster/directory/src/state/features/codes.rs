@@ -9,8 +9,8 @@ use crate::model::{
     Author, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, PersonalRoom, TenantId, Timestamp,
     UserId,
 };
-use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_present;
 use crate::state::{Applied, FeatureCommand, Growth, Hooks, NewMeeting, Properties, Rejection, State};
 
 /// A visit is over when its meeting has been empty for this many milliseconds. A shorter gap may be a page reload.
@@ -89,11 +89,6 @@ impl FeatureCommand for PersonalRoomCommand {
 pub(crate) const HOOKS: Hooks = Hooks { erase_user: State::delete_personal_room, ..Hooks::NONE };
 
 impl State {
-    #[must_use]
-    pub fn personal_room(&self, tenant: &TenantId, user: &UserId) -> Option<&PersonalRoom> {
-        self.personal_rooms.get(&(tenant.clone(), user.clone()))
-    }
-
     /// The owners whose rooms have changed since an older state, each with the old and the new room.
     pub fn personal_rooms_changed_since<'s>(
         &'s self,
@@ -107,20 +102,6 @@ impl State {
     pub fn current_visit(&self, room: &PersonalRoom, now: Timestamp) -> Option<MeetingId> {
         let meeting = self.listed_meeting(room.meeting?)?;
         (meeting.status != MeetingStatus::Ended && !self.is_deserted(&meeting, now)).then_some(meeting.id)
-    }
-
-    /// Whether a meeting is a visit to a personal room.
-    #[must_use]
-    pub fn is_personal(&self, meeting: &Meeting) -> bool {
-        // Cluster version 3 does not mark visits, and a room refers only to its latest one.
-        let is_past_visit = || meeting.status == MeetingStatus::Ended && meeting.name == PersonalRoom::TITLE;
-        let is_visit_to = |room: &PersonalRoom| room.meeting == Some(meeting.id) || is_past_visit();
-        meeting.is_personal || self.personal_room(&meeting.tenant, &meeting.creator).is_some_and(is_visit_to)
-    }
-
-    /// Whether commands follow the rules of a personal room. Cluster version 3 treats visits like other meetings.
-    pub(crate) fn keeps_visitors_apart(&self, meeting: MeetingId) -> bool {
-        self.cluster_version() >= 4 && self.meeting(meeting).is_some_and(|record| self.is_personal(record))
     }
 
     /// Whether a visitor has left a personal room, and therefore needs a new admission.

@@ -19,7 +19,7 @@ use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
 use crate::state::{
     Applied, ChatRejection, Command, ContentKind, FeatureCommand, FileRejection, Growth, Hooks, Need, Properties,
-    RecordingRejection, Rejection, SegmentKind, State, WhiteboardRejection, is_archive_file,
+    RecordingRejection, Rejection, SegmentKind, State, WhiteboardRejection,
 };
 
 /// The maximum number of files in a message. Even with the longest file names, the record fits into one stored value.
@@ -356,16 +356,6 @@ impl State {
     }
 
     pub(crate) fn check_files(&self) -> Result<(), String> {
-        let recorded: BTreeSet<(MeetingId, FileId)> = self.recorded_files().collect();
-        let is_used = |file: &(MeetingId, FileId)| {
-            self.files.contains_key(file)
-                || recorded.contains(file)
-                || self.documents.contains_key(file)
-                || self.archive(file.0).is_some()
-                || is_archive_file(file.1)
-        };
-        let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
-        ensure(are_used, || "stored objects belong to recordings or files".to_owned())?;
         for file in self.files.values() {
             let id = file.info.id;
             let message = file.message.map(|message| self.message_at(file.meeting, message));

@@ -18,7 +18,8 @@ use crate::model::{
 };
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::features::moderation::hosts::leads;
-use crate::state::features::participants::{is_present, is_visible, new_participant};
+use crate::state::features::participants::new_participant;
+use crate::state::records::participants::{is_present, is_visible};
 use crate::state::{Applied, FeatureCommand, Hooks, PersonIdentity, PolicyRejection, Properties, Rejection, State};
 
 /// The first cluster version in which a handover reaches the users' encoders, players and second devices.
@@ -103,17 +104,6 @@ impl State {
     /// The meetings that a user owns, resident or archived.
     pub fn meetings_created_by(&self, tenant: &TenantId, user: &UserId) -> impl Iterator<Item = MeetingId> {
         self.meetings_of(tenant, &[user.as_str()], None).filter(move |one| one.creator == *user).map(|one| one.id)
-    }
-
-    /// The audit subjects of the user whom a command is about and of the recipient; 0 for a user who has none.
-    pub(crate) fn about_handover(&self, command: &HandoverCommand) -> String {
-        let (tenant, users) = match command {
-            HandoverCommand::Transfer { tenant, to, .. } => (tenant, [to, to]),
-            HandoverCommand::TransferAll { tenant, from, to } | HandoverCommand::Link { tenant, from, to } => {
-                (tenant, [from, to])
-            }
-        };
-        users.map(|user| self.subject(tenant, user).map_or(0, |subject| subject.number()).to_string()).join(">")
     }
 
     fn check_handover(&self, tenant: &TenantId, from: &UserId, to: &UserId) -> Result<(), HandoverRejection> {

@@ -15,9 +15,6 @@ pub(crate) mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-use uuid::{Builder, Uuid};
-
 use crate::model::{
     Mail, MailCount, MailId, MailKind, MailPause, MailQuota, MailStatus, Meeting, MeetingId, MeetingStatus,
     Participant, ParticipantStatus, TenantId, Timestamp, UserId,
@@ -44,7 +41,7 @@ const MAILS_PER_COMMAND_MAX: usize = 10_000;
 const MAILS_PER_COMMAND_MAX_V1: usize = 1_000;
 
 /// The maximum size of the personal message in an invitation, in bytes: 2,000 characters in any script.
-const MESSAGE_MAX: usize = 8_000;
+pub(crate) const MESSAGE_MAX: usize = 8_000;
 
 /// The maximum size of an email address (RFC 5321 §4.5.3.1.3, without the brackets).
 const ADDRESS_MAX: usize = 254;
@@ -80,31 +77,8 @@ impl State {
         self.reminded.get(&meeting) == Some(&start)
     }
 
-    pub(crate) fn invite_by_mail(
-        &mut self,
-        id: MeetingId,
-        people: &[Invitee],
-        notify: bool,
-        from: &UserId,
-        quota: MailQuota,
-        message: &Arc<str>,
-    ) -> Result<Applied, Rejection> {
-        if message.len() > MESSAGE_MAX {
-            return Err(Rejection::TooLarge);
-        }
-        self.check_mail_limits(id, people, from, quota)?;
-        let participants = self.add_participants(id, people, notify)?;
-        let meeting = Arc::clone(self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?);
-        let records = people.iter().filter_map(|invitee| self.participant_for(id, invitee));
-        let invited = records.filter(|record| record.status == ParticipantStatus::Invited);
-        let addresses: Vec<String> = invited.filter_map(|record| self.address_of(&meeting.tenant, record)).collect();
-        let kind = MailKind::Invitation { from: from.clone(), message: Arc::clone(message) };
-        let (written, dropped) = self.queue_mails(&meeting, addresses, &kind);
-        Ok(Applied::Mailed { participants, written, dropped })
-    }
-
     /// Checks the limits before anything changes, so that an invitation is never sent to only some of its recipients.
-    fn check_mail_limits(
+    pub(crate) fn check_mail_limits(
         &self,
         id: MeetingId,
         people: &[Invitee],
@@ -259,7 +233,7 @@ impl State {
 
     /// Queues an email to each address, replacing queued emails of the same kind about the same meeting. Returns how
     /// many emails were created and how many were dropped.
-    fn queue_mails(&mut self, meeting: &Meeting, addresses: Vec<String>, kind: &MailKind) -> (u32, u32) {
+    pub(crate) fn queue_mails(&mut self, meeting: &Meeting, addresses: Vec<String>, kind: &MailKind) -> (u32, u32) {
         let addresses = addresses.into_iter().filter(|address| address.len() <= ADDRESS_MAX);
         let mut addresses: BTreeMap<String, String> = addresses.map(|one| (one.to_lowercase(), one)).collect();
         let most = if self.cluster_version() >= 2 { MAILS_PER_COMMAND_MAX } else { MAILS_PER_COMMAND_MAX_V1 };
@@ -292,17 +266,6 @@ impl State {
         let sender = if let MailKind::Invitation { from, .. } = kind { from } else { &meeting.creator };
         self.count_mails(&meeting.tenant, sender, written);
         (written, u32::try_from(left_out).unwrap_or(u32::MAX).saturating_add(self.trim_mails()))
-    }
-
-    /// Derives a UUIDv7 for a record that `apply` creates. `seed` must be unique within the log entry. A counter
-    /// distinguishes entries of the same millisecond (RFC 9562 §6.2, method 1).
-    pub(crate) fn derived_id(&self, seed: &[u8]) -> Uuid {
-        let digest = Sha256::new().chain_update(self.revision.to_be_bytes()).chain_update(seed).finalize();
-        let millis = u64::try_from(self.now.millis()).unwrap_or(0);
-        let mut random: [u8; 10] = *digest.first_chunk().expect("a digest has 32 bytes");
-        let [.., high, low] = self.revision.to_be_bytes();
-        (random[0], random[1]) = (high, low);
-        Builder::from_unix_timestamp_millis(millis, &random).into_uuid()
     }
 
     /// Evicts the emails above the limits. Returns how many of them had not been sent.

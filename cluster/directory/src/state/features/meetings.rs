@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use settings::patched;
 
-use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, RoomId, Timestamp};
+use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, Timestamp};
 use crate::state::content::declarations;
 use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
@@ -25,17 +25,6 @@ use crate::state::{
 };
 
 impl State {
-    /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
-    #[must_use]
-    pub fn meeting(&self, id: MeetingId) -> Option<&Meeting> {
-        self.meetings.get(&id).map(|meeting| &**meeting)
-    }
-
-    /// All resident meetings, oldest first.
-    pub fn meetings(&self) -> impl DoubleEndedIterator<Item = &Meeting> {
-        self.meetings.values().map(|meeting| &**meeting)
-    }
-
     /// The resident meetings from `first` on, oldest first.
     pub fn meetings_from(&self, first: MeetingId) -> impl Iterator<Item = &Meeting> {
         self.meetings.range(first..).map(|(_, meeting)| &**meeting)
@@ -46,11 +35,6 @@ impl State {
     pub fn meetings_changed_since(&self, old: &Self) -> BTreeSet<MeetingId> {
         let archived = self.archives.changes(&old.archives).map(|(id, ..)| *id);
         self.meetings.changes(&old.meetings).map(|(id, ..)| *id).chain(archived).collect()
-    }
-
-    #[must_use]
-    pub fn room(&self, id: RoomId) -> Option<&Room> {
-        self.rooms.get(&id)
     }
 
     /// The number of live meetings.
@@ -356,14 +340,5 @@ impl State {
             self.index.references.change_meeting(Some(&meeting), Some(&corrected));
             self.meetings.insert(meeting.id, Arc::new(corrected));
         }
-    }
-
-    /// Whether `occurrence` is the latest occurrence of a meeting; see [`crate::model::Meeting::occurrence`].
-    #[must_use]
-    pub fn is_of_latest_occurrence(&self, meeting: MeetingId, occurrence: u32) -> bool {
-        self.meeting(meeting).is_some_and(|record| {
-            let ended = u32::from(!is_live(record));
-            occurrence + ended >= record.occurrence
-        })
     }
 }

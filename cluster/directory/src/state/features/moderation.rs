@@ -21,7 +21,8 @@ use crate::model::{
     Author, Departure, Meeting, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Permission,
     SessionId, Source, WaitingClient,
 };
-use crate::state::features::participants::{departing, is_present, is_visible};
+use crate::state::features::participants::departing;
+use crate::state::records::participants::{is_present, is_visible};
 use crate::state::{Applied, Command, EventKind, Hooks, Rejection, State};
 
 /// The maximum number of participants without an account in one waiting room. Without a limit, one person could join

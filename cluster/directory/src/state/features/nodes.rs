@@ -1,14 +1,11 @@
 //! Commands that admit, register and remove nodes, or mark them as down.
 
 mod health;
-pub(crate) mod index;
 pub(crate) mod settings;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
 
 use uuid::Uuid;
 
@@ -18,8 +15,8 @@ use crate::model::{
     DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, RoomId, SessionId, Timestamp,
 };
 use crate::placement;
+use crate::state::index::nodes::Summary;
 use crate::state::{Applied, EventKind, Rejection, State};
-use index::{Clients, Summary};
 
 /// The id of the node that bootstrapped the cluster. All other ids are log indices, which are larger.
 const FIRST_NODE: NodeId = NodeId::new(1);
@@ -50,26 +47,10 @@ enum_layout!(DiskStatus { 0: Normal, 1 since 3: NearlyFull, 2 since 3: Full });
 struct_layout!(Drain { since, until, rate });
 
 impl State {
-    #[must_use]
-    pub fn node(&self, id: NodeId) -> Option<&Node> {
-        self.nodes.get(&id)
-    }
-
-    /// All nodes that have registered and were not removed, by id.
-    pub fn nodes(&self) -> impl Iterator<Item = &Node> {
-        self.nodes.values()
-    }
-
     /// The number of [`State::nodes`].
     #[must_use]
     pub fn node_count(&self) -> usize {
         self.nodes.len()
-    }
-
-    /// The epoch of each node that is up. States share the allocation until the record of a node changes.
-    #[must_use]
-    pub fn up_nodes(&self) -> &Arc<BTreeMap<NodeId, u64>> {
-        &self.index.nodes.summary.up
     }
 
     fn put_node(&mut self, node: Node) {
@@ -82,12 +63,6 @@ impl State {
     #[must_use]
     pub fn control_address(&self, id: NodeId) -> Option<SocketAddr> {
         self.nodes.get(&id).map(|node| node.addresses.control).or_else(|| self.admitted.get(&id).copied())
-    }
-
-    /// Whether a node was admitted or has registered, and was not removed.
-    #[must_use]
-    pub fn is_member(&self, id: NodeId) -> bool {
-        self.nodes.contains_key(&id) || self.admitted.contains_key(&id)
     }
 
     #[must_use]
@@ -326,14 +301,6 @@ impl State {
         self.admitted.contains_key(&id) || (id == FIRST_NODE && !self.removed.contains_key(&id))
     }
 
-    /// Whether `epoch` is the current epoch of a node that is up.
-    #[must_use]
-    pub fn is_current(&self, id: NodeId, epoch: u64) -> bool {
-        self.nodes
-            .get(&id)
-            .is_some_and(|node| (node.epoch == epoch || planted!(IgnoreNodeEpoch)) && node.status == NodeStatus::Up)
-    }
-
     /// The nodes to which a session's client can fail over from `node`, in order of preference. Nodes without spare
     /// capacity are used only if all are full.
     pub fn standbys(
@@ -355,24 +322,10 @@ impl State {
         self.index.nodes.clients(node).sessions
     }
 
-    /// The number of people connected to a node: participants, viewers and waiting clients.
-    #[must_use]
-    pub fn people_on(&self, node: NodeId) -> usize {
-        let Clients { sessions, waiting, viewers } = self.index.nodes.clients(node);
-        sessions + waiting + viewers
-    }
-
     /// The meetings with a session on a node.
     pub fn meetings_on(&self, node: NodeId) -> impl Iterator<Item = MeetingId> {
         let mut last = None;
         self.index.sessions.prefixed(&node).map(|key| key.1).filter(move |id| last.replace(*id) != Some(*id))
-    }
-
-    /// The home node that placement currently selects for a room. A node that is draining or short of disk space is
-    /// selected only if there is no other.
-    pub(crate) fn home_for(&self, room: RoomId) -> Option<NodeId> {
-        placement::home(room, self.index.nodes.summary.available.iter().copied())
-            .or_else(|| placement::home(room, self.up_nodes().keys().copied()))
     }
 
     /// Chooses new homes for all rooms of live meetings whose home is `old`. A room gets a new home epoch even if the

@@ -4,8 +4,6 @@ pub(crate) mod attributes;
 mod audience;
 mod joining;
 mod layouts;
-pub(crate) mod periods;
-pub(crate) mod presence;
 pub(crate) mod roster;
 pub(crate) mod second_device;
 pub(crate) mod sessions;
@@ -17,13 +15,14 @@ pub(crate) mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{
-    Activity, Departure, Device, DuplicateNames, LostSession, Meeting, MeetingId, MeetingStatus, Participant,
-    ParticipantId, ParticipantStatus, Role, Source, Succession, Timestamp, UserId,
+    Activity, Departure, Device, DuplicateNames, LostSession, Meeting, MeetingId, Participant, ParticipantId,
+    ParticipantStatus, Role, Succession, Timestamp, UserId,
 };
 use crate::state::features::participants::sessions::allows;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
-use crate::state::{Applied, EventKind, Hooks, Rejection, RosterEntry, State, WebhookEvent};
+use crate::state::records::participants::{is_present, is_visible};
+use crate::state::{Applied, EventKind, Hooks, Rejection, State, WebhookEvent};
 
 /// The maximum size of all texts in a participant record, in bytes.
 pub(crate) const PARTICIPANT_TEXT_MAX: usize = 4 * 1024;
@@ -49,11 +48,6 @@ impl State {
         self.participant(meeting, id).map(|one| one.name.clone())
     }
 
-    #[must_use]
-    pub fn participant(&self, meeting: MeetingId, id: ParticipantId) -> Option<&Participant> {
-        self.participants.get(&(meeting, id)).map(|participant| &**participant)
-    }
-
     /// Assigns numbers to the participants in `people` who share a name, so that they can be told apart.
     pub fn duplicate_names(
         &self,
@@ -63,44 +57,12 @@ impl State {
         DuplicateNames::new(people.into_iter().filter_map(|id| self.participant(meeting, id)))
     }
 
-    /// All participants of a meeting, oldest first.
-    pub fn participants(&self, meeting: MeetingId) -> impl Iterator<Item = &Participant> {
-        self.participants_after(meeting, None)
-    }
-
-    /// The participants of a meeting with an id after `after`, by id.
-    pub fn participants_after(
-        &self,
-        meeting: MeetingId,
-        after: Option<ParticipantId>,
-    ) -> impl Iterator<Item = &Participant> {
-        let after = after.map(|id| (meeting, id));
-        self.participants.prefixed(&meeting, after.as_ref()).map(|(_, participant)| &**participant)
-    }
-
-    /// The participants of a meeting who have a session.
-    pub fn connected(&self, meeting: MeetingId) -> impl Iterator<Item = &Participant> {
-        self.visible(meeting).filter(|participant| participant.session.is_some())
-    }
-
-    /// The number of participants in a meeting who have a session. Takes logarithmic time.
-    #[must_use]
-    pub fn connected_count(&self, meeting: MeetingId) -> u32 {
-        self.index.connected.get(&meeting).map_or(0, |counts| counts.total())
-    }
-
     /// Whether the participant limit lets someone connect. It never keeps out hosts, co-hosts or their devices.
     #[must_use]
     pub fn has_seat(&self, meeting: &Meeting, who: Option<&Participant>) -> bool {
         let is_exempt = |one: &Participant| one.role.can_moderate() || self.is_hosts_device(meeting, one);
         self.connected_count(meeting.id) < meeting.max_participants
             || self.cluster_version() >= 5 && who.is_some_and(is_exempt)
-    }
-
-    /// The number of sessions in all meetings.
-    #[must_use]
-    pub fn sessions(&self) -> usize {
-        self.index.sessions.len()
     }
 
     /// Participants who lost their session before `time` and have not resumed it, longest disconnected first.
@@ -163,14 +125,6 @@ impl State {
             self.end_participation(departing(participant, Departure::MeetingEnded), None);
         }
         self.end_temporary_roles(meeting);
-    }
-
-    /// Whether a participant attended the meeting's latest occurrence, even if that occurrence has ended.
-    #[must_use]
-    pub fn attended_latest(&self, participant: &Participant) -> bool {
-        let began = self.meeting(participant.meeting).and_then(|record| record.started_at);
-        let stayed = || participant.left_at.zip(began).is_none_or(|(left, began)| left >= began);
-        participant.joined_at.is_some() && stayed()
     }
 
     /// Ends a participant's session or unregisters their waiting client. If a reason is given, the participant is
@@ -243,45 +197,6 @@ impl State {
             self.emit(kind);
             self.notify_of_participant(event, meeting, id);
         }
-    }
-
-    /// Stores a participant record, and emits an event if others in the meeting can see the participant. Tracks that the
-    /// participant is not permitted to publish are stopped, as if a host had done so.
-    pub(crate) fn put_and_notify(&mut self, participant: Participant) {
-        self.put_and_notify_muted(participant, BTreeSet::new());
-    }
-
-    /// Like `put_and_notify`, but also tells the participant that these sources were muted.
-    pub(crate) fn put_and_notify_muted(&mut self, mut participant: Participant, mut muted: BTreeSet<Source>) {
-        muted.extend(self.withhold_tracks(&mut participant));
-        let (meeting, id) = (participant.meeting, participant.id);
-        let event = is_visible(&participant).then(|| {
-            let entry = RosterEntry::of(&participant);
-            // Cluster version 1 does not record which sources a host has muted.
-            let is_guest = entry.is_guest && self.cluster_version() >= 2;
-            EventKind::ParticipantChanged { meeting, entry: RosterEntry { is_guest, ..entry } }
-        });
-        self.put_participant(participant);
-        if let Some(event) = event {
-            self.emit(event);
-        }
-        for source in muted {
-            self.emit(EventKind::MuteRequested { meeting, participant: id, source, muted: true });
-        }
-    }
-
-    /// Returns the meeting, or an error if it has ended.
-    pub(crate) fn unless_ended(&self, meeting: MeetingId) -> Result<&Meeting, Rejection> {
-        let record = self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?;
-        match record.status {
-            MeetingStatus::Ended => Err(Rejection::MeetingEnded),
-            MeetingStatus::Scheduled | MeetingStatus::Live | MeetingStatus::Paused => Ok(record),
-        }
-    }
-
-    /// The participants whom others in the meeting can see, oldest first.
-    pub(crate) fn visible(&self, meeting: MeetingId) -> impl Iterator<Item = &Participant> {
-        self.index.visible.prefixed(&meeting, None).map(|(_, participant)| &**participant)
     }
 
     pub(crate) fn check_participant(&self, participant: &Participant) -> Result<(), String> {
@@ -410,29 +325,6 @@ pub(crate) fn new_participant(
         sent_to_wait_in: None,
         lapsed_at: None,
         revision: 0,
-    }
-}
-
-/// Whether others in the meeting can see this participant.
-pub(crate) fn is_visible(participant: &Participant) -> bool {
-    match participant.status {
-        ParticipantStatus::Connected | ParticipantStatus::Reconnecting => true,
-        ParticipantStatus::Invited
-        | ParticipantStatus::Joining
-        | ParticipantStatus::Left
-        | ParticipantStatus::Removed
-        | ParticipantStatus::Waiting => false,
-    }
-}
-
-/// Whether the participant is connected, reconnecting, joining or waiting.
-pub(crate) const fn is_present(participant: &Participant) -> bool {
-    match participant.status {
-        ParticipantStatus::Joining
-        | ParticipantStatus::Connected
-        | ParticipantStatus::Reconnecting
-        | ParticipantStatus::Waiting => true,
-        ParticipantStatus::Invited | ParticipantStatus::Left | ParticipantStatus::Removed => false,
     }
 }
 

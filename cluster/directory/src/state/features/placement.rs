@@ -7,7 +7,7 @@
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::format::struct_layout;
 use crate::model::{MeetingId, Node, NodeId, Timestamp};
@@ -167,5 +167,20 @@ impl State {
             None => self.node_choices.remove(&key),
         };
         self.index.reservations.change(key, old, new);
+    }
+
+    /// The nodes that serve participants or viewers of a meeting.
+    pub fn nodes_serving(&self, meeting: MeetingId) -> impl Iterator<Item = &Node> {
+        let mut nodes: BTreeSet<NodeId> = self.audience_nodes(meeting).collect();
+        // The encoder needs the notices with interim captions.
+        nodes.extend(self.stream(meeting).map(|stream| stream.encoder.node));
+        // Search the shorter of the two lists.
+        if self.connected_count(meeting) as usize <= self.nodes.len() {
+            nodes.extend(self.connected(meeting).filter_map(|one| Some(one.session.as_ref()?.node)));
+        } else {
+            let serves = |node: &NodeId| self.index.sessions.prefixed(&(*node, meeting)).next().is_some();
+            nodes.extend(self.nodes().map(|node| node.id).filter(serves));
+        }
+        nodes.into_iter().filter_map(|node| self.node(node))
     }
 }

@@ -8,7 +8,6 @@ mod layouts;
 mod meetings;
 pub(crate) mod rejection;
 mod retention;
-mod roles;
 
 use std::sync::Arc;
 
@@ -32,7 +31,7 @@ pub enum PolicyCommand {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct StoredPolicy {
-    policy: Arc<Policy>,
+    pub(crate) policy: Arc<Policy>,
     /// Log index of the last change.
     revision: u64,
     /// When the idle sign-out was turned on.
@@ -67,12 +66,6 @@ impl FeatureCommand for PolicyCommand {
 }
 
 impl State {
-    /// The policy of a tenant; `None` until an administrator has chosen one.
-    #[must_use]
-    pub fn policy(&self, tenant: &TenantId) -> Option<&Policy> {
-        self.policies.get(tenant).map(|stored| &*stored.policy)
-    }
-
     #[must_use]
     pub fn stores_policies_as_sent(&self) -> bool {
         self.cluster_version() >= POLICIES_AS_SENT_SINCE

@@ -23,6 +23,7 @@ use crate::model::{
     UserId,
 };
 use crate::state::invariant::ensure;
+use crate::state::records::participants::is_visible;
 use crate::state::{
     Applied, Ballot, Command, ContentKind, EventContent, EventKind, FeatureCommand, Growth, Hooks, Need, PollRejection,
     Properties, Rejection, State, WebhookEvent,
@@ -334,7 +335,7 @@ impl State {
         let poll = self.polls.get(&(meeting, id)).cloned().ok_or(PollRejection::NotFound)?;
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         // A person has one vote, which their first device casts.
-        if !super::participants::is_visible(voter) || voter.device.is_second() {
+        if !is_visible(voter) || voter.device.is_second() {
             return Err(Rejection::NotConnected);
         }
         if poll.status != PollStatus::Open {

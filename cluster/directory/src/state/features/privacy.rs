@@ -1,5 +1,6 @@
 //! Privacy: erasure of personal data, and retention.
 
+pub(crate) mod deliveries;
 pub(crate) mod erasure;
 mod occurrences;
 mod redaction;

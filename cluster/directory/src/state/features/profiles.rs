@@ -104,11 +104,6 @@ impl FeatureCommand for ProfileCommand {
 }
 
 impl State {
-    #[must_use]
-    pub fn profile(&self, tenant: &TenantId, user: &UserId) -> Option<&Profile> {
-        self.profiles.get(&(tenant.clone(), user.clone())).map(|profile| &**profile)
-    }
-
     /// The users of all tenants whose latest sign-in was at this provider. It visits all profiles.
     pub fn users_of_provider<'s>(&'s self, issuer: &'s str) -> impl Iterator<Item = &'s (TenantId, UserId)> {
         self.profiles.iter().filter(move |(_, profile)| profile.issuer.as_deref() == Some(issuer)).map(|(user, _)| user)

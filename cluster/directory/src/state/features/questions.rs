@@ -15,6 +15,7 @@ use crate::model::{Author, MeetingId, ParticipantId, Permission, Question, Quest
 use crate::state::content::{ContentKind, HELD_FACTOR};
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::index::Index;
+use crate::state::records::participants::is_visible;
 use crate::state::tables::Table;
 use crate::state::{
     Applied, Ballot, EventContent, EventKind, FeatureCommand, Growth, Need, Properties, QuestionRejection,
@@ -178,7 +179,7 @@ impl State {
             self.check_permission(meeting, Some(participant), Permission::AskAnonymously)?;
         }
         let asker = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
-        if !super::participants::is_visible(asker) {
+        if !is_visible(asker) {
             return Err(Rejection::NotConnected);
         }
         if self.questions.contains_key(&(meeting, id)) {
@@ -295,7 +296,7 @@ impl State {
         }
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
         // A person has one vote, which their first device casts.
-        if !super::participants::is_visible(voter) || voter.device.is_second() {
+        if !is_visible(voter) || voter.device.is_second() {
             return Err(Rejection::NotConnected);
         }
         if self.has_voted_for_question(id, participant) != voted {

@@ -3,7 +3,6 @@
 //! The limits and each node's memory pressure enter the log as commands, and the counters (`ledger`) are derived from
 //! the rows, so every node decides alike. `cluster/adr/0008-quotas.md` gives the reasons.
 
-mod content;
 mod guests;
 pub(crate) mod ledger;
 pub(crate) mod peaks;
@@ -155,7 +154,7 @@ impl State {
         self.check_new_bytes(&tenant, &user)
     }
 
-    fn check_new_meeting(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
+    pub(crate) fn check_new_meeting(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
         self.check_user_quota(Quota::UserMeetings, user, self.user_usage(tenant, user))?;
         self.check_quota(Quota::TenantMeetings, self.tenant_usage(tenant))?;
         self.check_quota(Quota::ClusterMeetings, self.total_usage())?;

@@ -8,6 +8,7 @@ mod tests;
 
 use crate::format::struct_layout;
 use crate::model::{MeetingId, Participant, ParticipantId, RoomId};
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, EventKind, Rejection, State};
 
 /// The maximum number of reactions per command.
@@ -63,7 +64,7 @@ impl State {
         };
         let changed: Vec<Participant> =
             found.into_iter().filter(|one| one.hand_raised_at.is_some() != raised).cloned().collect();
-        if raised && changed.iter().any(|one| !super::participants::is_visible(one)) {
+        if raised && changed.iter().any(|one| !is_visible(one)) {
             return Err(Rejection::NotConnected);
         }
         let ids =

@@ -31,12 +31,12 @@ pub use joining::JoinedParts;
 use parts::Processed;
 
 use crate::model::{
-    Assignment, Completeness, Composition, MeetingId, MeetingStatus, NodeId, NodeStatus, ParticipantId, Pause,
-    Recording, RecordingId, RecordingStatus, RoomId, Timestamp,
+    Author, Completeness, Composition, MeetingId, MeetingStatus, NodeId, ParticipantId, Pause, Recording, RecordingId,
+    RecordingStatus, RoomId, Timestamp,
 };
 use crate::state::content::Coverage;
 use crate::state::index::is_live;
-use crate::state::{Applied, BreakoutRejection, EventKind, Need, RecordingRejection, Rejection, State};
+use crate::state::{Applied, BreakoutRejection, Command, EventKind, Need, RecordingRejection, Rejection, State};
 
 /// The maximum number of recordings of a meeting.
 pub const RECORDINGS_MAX: usize = if cfg!(test) { 8 } else { 1_000 };
@@ -247,20 +247,6 @@ impl State {
         if recording.needs_processing() { Ok(recording) } else { Err(Rejection::RecordChanged) }
     }
 
-    /// Reassigns a task to `node`, if the current assignment has the `expected` epoch.
-    pub(crate) fn assign(
-        &self,
-        present: Option<Assignment>,
-        expected: Option<u64>,
-        node: NodeId,
-    ) -> Result<Assignment, Rejection> {
-        if present.map(|present| present.epoch) != expected {
-            return Err(Rejection::AssignmentNotCurrent);
-        }
-        let is_up = self.node(node).is_some_and(|one| one.status == NodeStatus::Up);
-        if is_up { Ok(Assignment { node, epoch: self.revision }) } else { Err(Rejection::NodeNotCurrent) }
-    }
-
     fn start_recording(
         &mut self,
         meeting: MeetingId,
@@ -391,7 +377,7 @@ impl State {
     pub(crate) fn abort_recordings(&mut self, meeting: MeetingId, is_selected: impl Fn(Option<RoomId>) -> bool) {
         let running = self.running_recordings_of(meeting).filter(|one| is_selected(one.room));
         for recording in running.map(|one| one.id).collect::<Vec<RecordingId>>() {
-            self.audit_automatic(&crate::state::Command::Recording(RecordingCommand::Stop { meeting, recording }));
+            self.audit_automatic(&Command::Recording(RecordingCommand::Stop { meeting, recording }));
         }
         self.stop_recordings(meeting, is_selected);
     }
@@ -532,6 +518,21 @@ impl State {
     #[must_use]
     pub fn is_recording_resident(&self, recording: &Recording) -> bool {
         self.archives_for(recording.meeting, Need::transcript(recording.id)).is_empty()
+    }
+
+    /// One command deletes the expired recordings of many tenants, so each needs an entry of its own.
+    pub(crate) fn audit_expiry(&mut self, recording: &Recording) {
+        if let Some(author) = self.retention_author(recording.meeting) {
+            let deletion = RecordingCommand::Delete { meeting: recording.meeting, recording: recording.id };
+            self.append_audit_entry(&author, &Command::Recording(deletion), &Applied::Done);
+        }
+    }
+
+    /// The author for a deletion by retention in a meeting; `None` while some nodes would not audit it.
+    #[must_use]
+    pub fn retention_author(&self, meeting: MeetingId) -> Option<Author> {
+        let record = self.listed_meeting(meeting).filter(|_| self.cluster_version() >= 4)?;
+        Some(Author::retention(record.tenant.clone()))
     }
 }
 

@@ -15,16 +15,17 @@ mod tests;
 
 use std::sync::Arc;
 
+use records::{Destination, EncoderStatus, NewStream, Stream, StreamId, StreamTarget, TargetStatus};
+use rejection::StreamRejection;
+
 use crate::model::{
     Author, ConsentSource, KeyId, Meeting, MeetingId, NodeId, NodeStatus, Participant, ParticipantId, Right, Timestamp,
     UserId,
 };
-use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
+use crate::state::records::participants::is_present;
 use crate::state::{Command, EventContent, EventKind, Rejection, State, StreamCommand, WebhookEvent};
-use records::{Destination, EncoderStatus, NewStream, Stream, StreamId, StreamTarget, TargetStatus};
-use rejection::StreamRejection;
 
 /// The maximum number of RTMP targets of a stream.
 pub const STREAM_TARGETS_MAX: usize = 3;

@@ -7,7 +7,6 @@
 //! `events` defines the events, `queue` orders and limits the deliveries, and `attempts` handles the responses.
 
 mod attempts;
-mod erasure;
 mod events;
 mod queue;
 mod records;

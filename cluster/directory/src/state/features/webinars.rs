@@ -8,7 +8,7 @@ pub(crate) mod tests;
 
 use crate::format::enum_layout;
 use crate::model::{Meeting, MeetingId, Participant, ParticipantId, Role, Source, StageStatus};
-use crate::state::features::participants::is_visible;
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, Rejection, State};
 
 enum_layout!(StageStatus { 0 since 5: Invited, 1 since 5: Accepted });

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Index;
 use crate::model::{NodeId, Participant, ParticipantStatus, Source, Timestamp};
-use crate::state::features::participants::is_visible;
+use crate::state::records::participants::is_visible;
 
 /// The number of a meeting's sessions on each node that has any. Most meetings have one node, which needs no allocation.
 #[derive(Debug, Clone, PartialEq, Default)]

@@ -3,15 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use sha2::{Digest, Sha256};
-
-use crate::format::struct_layout;
 use crate::model::{
     Account, Author, KeyId, Meeting, MeetingId, MeetingStatus, Participant, ParticipantStatus, Profile, TenantId,
-    UserId, UserKind,
+    UserId,
 };
 use crate::state::archives::deferred::{Deferred, Work};
-use crate::state::features::participants::is_present;
+use crate::state::features::people::accounts::{Disabling, digest_of};
+use crate::state::records::participants::is_present;
 use crate::state::{
     AccountCommand, AccountRejection, Applied, Command, PersonIdentity, Proposal, Rejection, Secret, State,
 };
@@ -29,51 +27,17 @@ pub(crate) enum Cause {
     Erased,
 }
 
-/// The latest disabling of a user. It is kept after they are enabled, so that their earlier tokens stay invalid.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Disabling {
-    /// Log index of the entry that disabled the user.
-    revision: u64,
-    is_lifted: bool,
-    /// The user's identity provider asked for it, and so may lift it.
-    is_by_provider: bool,
-}
-
-struct_layout!(Disabling { revision, is_lifted, is_by_provider });
-
 impl State {
-    #[must_use]
-    pub fn is_disabled(&self, tenant: &TenantId, user: &UserId) -> bool {
-        self.disablings.get(&(tenant.clone(), user.clone())).is_some_and(|one| !one.is_lifted)
-            || !self.erased_disablings.is_empty() && self.erased_disablings.contains_key(&digest_of(tenant, user))
-    }
-
     /// Whether a user is disabled only because their identity provider has disabled them.
     #[must_use]
     pub fn is_disabled_by_provider(&self, tenant: &TenantId, user: &UserId) -> bool {
         self.disablings.get(&(tenant.clone(), user.clone())).is_some_and(|one| !one.is_lifted && one.is_by_provider)
     }
 
-    /// Log index of the entry that last disabled a user, who may have been enabled since.
-    #[must_use]
-    pub fn disabled_at(&self, tenant: &TenantId, user: &UserId) -> Option<u64> {
-        self.disablings.get(&(tenant.clone(), user.clone())).map(|one| one.revision)
-    }
-
     /// The number that a user's room and rejoin tokens contain. A new password and disabling change it.
     #[must_use]
     pub fn credential_revision(&self, tenant: &TenantId, user: &UserId) -> Option<u64> {
         self.account(tenant, user).map(|account| account.password_revision).or_else(|| self.disabled_at(tenant, user))
-    }
-
-    /// Whether a user is disabled, or their account was removed. For a `mailto:` id, whether the address is that of a
-    /// disabled user, and of nobody who has access.
-    #[must_use]
-    pub fn has_lost_access(&self, tenant: &TenantId, user: &UserId) -> bool {
-        let is_out = |user: &UserId| self.is_disabled(tenant, user) || self.is_account_removed(tenant, user);
-        let Some(address) = user.address() else { return is_out(user) };
-        self.users_at(tenant, address).any(|user| self.is_disabled(tenant, user))
-            && self.users_at(tenant, address).all(is_out)
     }
 
     /// [`Self::has_lost_access`] for the user of a participant record.
@@ -85,10 +49,6 @@ impl State {
             // A removal shows in the record. An API key may still act as the user, and take over their meetings.
             None => self.is_disabled(&meeting.tenant, user),
         })
-    }
-
-    pub(crate) fn is_account_removed(&self, tenant: &TenantId, user: &UserId) -> bool {
-        user.kind() == UserKind::Account && self.account(tenant, user).is_none()
     }
 
     /// Executes a proposal unless its author has lost their access, and records them as the maker of its secrets.
@@ -162,16 +122,6 @@ impl State {
         self.change_disabling(tenant, user, |one| one.is_lifted = true);
         self.erased_disablings.remove(&digest_of(tenant, user));
         Ok(Applied::Done)
-    }
-
-    /// Whether a user with exactly this id exists, or has left data.
-    #[must_use]
-    pub fn knows_user(&self, tenant: &TenantId, user: &UserId) -> bool {
-        let is_known = self.has_account_data(tenant, user)
-            || self.person(tenant, user).is_some()
-            || self.subject(tenant, user).is_some()
-            || self.is_disabled(tenant, user);
-        is_known && user.address().is_none()
     }
 
     pub(crate) fn check_known(&self, tenant: &TenantId, user: &UserId) -> Result<(), Rejection> {
@@ -304,10 +254,4 @@ impl State {
         let status = if gone.status == ParticipantStatus::Removed { ParticipantStatus::Left } else { gone.status };
         self.put_participant(Participant { status, removals: record.removals.saturating_add(1), ..gone });
     }
-}
-
-/// Recognises an erased user without storing their id. Digests are stored, so this must never change.
-fn digest_of(tenant: &TenantId, user: &UserId) -> u128 {
-    let hash = Sha256::new().chain_update(tenant.as_bytes()).chain_update([0]).chain_update(user.as_bytes()).finalize();
-    u128::from_be_bytes(<[u8; 32]>::from(hash).as_chunks().0[0])
 }

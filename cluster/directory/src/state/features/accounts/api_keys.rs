@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::makers::Secret;
 use crate::model::{ApiKey, KeyId, TenantId, UserId};
+use crate::state::features::people::secrets::Secret;
 use crate::state::index::Index;
 use crate::state::index::lookup::{Term, terms_of_key};
 use crate::state::{Applied, Rejection, State};
@@ -12,11 +12,6 @@ use crate::state::{Applied, Rejection, State};
 const KEY_TEXT_MAX: usize = 4 * 1024;
 
 impl State {
-    #[must_use]
-    pub fn key(&self, id: KeyId) -> Option<&ApiKey> {
-        self.keys.get(&id).map(|key| &**key)
-    }
-
     /// The API keys of a tenant, oldest first.
     pub fn keys(&self, tenant: &TenantId) -> impl Iterator<Item = &ApiKey> {
         self.keys_after(tenant, None)
@@ -26,13 +21,6 @@ impl State {
     pub fn keys_after(&self, tenant: &TenantId, after: Option<KeyId>) -> impl Iterator<Item = &ApiKey> {
         let later = self.index.lookup.find_after(&Term::Keys(tenant), after.map(|id| id.uuid()));
         later.filter_map(|id| self.key(KeyId::from_uuid(id))).filter(move |key| key.tenant == *tenant)
-    }
-
-    /// The API keys that act as a user, oldest first.
-    pub fn keys_of(&self, tenant: &TenantId, user: &UserId) -> impl Iterator<Item = &ApiKey> {
-        let found = self.index.lookup.find(&Term::KeysOf(tenant, user));
-        let keys = found.filter_map(|id| self.key(KeyId::from_uuid(id)));
-        keys.filter(move |key| key.tenant == *tenant && key.user == *user)
     }
 
     pub(crate) fn create_key(&mut self, key: &ApiKey, by: Option<&UserId>) -> Result<Applied, Rejection> {

@@ -67,17 +67,6 @@ impl State {
         self.cluster_version() >= APPOINTMENTS_SINCE
     }
 
-    pub(super) fn appointment(&self, tenant: &TenantId, user: &UserId) -> Option<&Appointment> {
-        self.appointments.get(&(tenant.clone(), user.clone()))
-    }
-
-    /// Whether some issuer has or had made a user an administrator.
-    #[must_use]
-    pub fn has_appointment(&self, tenant: &TenantId, user: &UserId) -> bool {
-        // Every write with a token asks.
-        !self.appointments.is_empty() && self.appointment(tenant, user).is_some()
-    }
-
     /// Whether a report has to be proposed even if the user's stored role is the same.
     #[must_use]
     pub fn changes_appointment(&self, report: &RoleReport) -> bool {

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use super::makers::{Secret, key_as_maker};
+use super::makers::key_as_maker;
 use crate::model::{ApiKey, Author, Invitation, KeyId, LiveKitKey, TenantId, UserId};
 use crate::state::State;
+use crate::state::features::people::secrets::Secret;
 use crate::state::index::lookup::Term;
 
 impl State {

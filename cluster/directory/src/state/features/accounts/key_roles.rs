@@ -1,6 +1,6 @@
 //! The role of an application whose last API key is gone. Its meetings go on, and the policy treats them as before.
 
-use crate::model::{APPLICATION_ROLE, KeyId, Person, TenantId, UserId};
+use crate::model::{APPLICATION_ROLE, KeyId, TenantId, UserId};
 use crate::state::State;
 
 /// Before this cluster version, such an application counts as a user without a role.
@@ -9,18 +9,6 @@ const KEY_ROLES_SINCE: u8 = 6;
 impl State {
     pub(crate) fn keeps_key_roles(&self) -> bool {
         self.cluster_version() >= KEY_ROLES_SINCE
-    }
-
-    /// The role by which a policy treats the meetings that a user has created.
-    pub(crate) fn creator_role(&self, tenant: &TenantId, creator: &UserId) -> Option<&str> {
-        // A person whose id the key has used gets their role from their tokens.
-        let is_only_a_key = |role: &&String| {
-            let is_from_key =
-                |one: &Person| one.email.is_none() && one.user_type.as_ref().is_none_or(|own| own == *role);
-            self.keys_of(tenant, creator).next().is_none() && self.person(tenant, creator).is_none_or(is_from_key)
-        };
-        let kept = self.key_roles.get(&(tenant.clone(), creator.clone())).filter(is_only_a_key);
-        kept.map(String::as_str).or_else(|| self.role_of(tenant, Some(creator)))
     }
 
     /// Follows the removal of a key, before which its user had the role `before`.

@@ -2,9 +2,10 @@
 //!
 //! That version stored neither the cause nor the maker. The audit trail has the maker, and has every other cause.
 
-use super::makers::{Secret, key_named};
+use super::makers::key_named;
 use super::user_types::is_admin;
 use crate::model::{AuditCategory, Author, TenantId, UserId};
+use crate::state::features::people::secrets::Secret;
 use crate::state::{Command, DisabledBy, FeatureCommand, State, Webhook, WebhookCommand, WebhookPatch};
 
 impl State {

@@ -4,11 +4,13 @@
 //! mistake. Webhooks, stream targets and public links hand out content continuously, and end when the right does.
 
 use super::appointments::{Appointment, RoleSource};
-use super::makers::{CHAIN_MAX, Secret, key_named};
+use super::makers::{CHAIN_MAX, key_named};
 use crate::model::{
-    ADMIN, Author, KeyId, MeetingId, Participant, ParticipantStatus, Right, TenantId, UserId, UserKind, is_same_address,
+    ADMIN, Author, KeyId, MeetingId, Participant, ParticipantStatus, RecordingId, Right, ShareAudience, TenantId,
+    UserId, UserKind, is_same_address,
 };
-use crate::state::State;
+use crate::state::features::people::secrets::Secret;
+use crate::state::{Hooks, State};
 
 /// An API key or a LiveKit key that is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,6 +32,14 @@ pub enum Demotion<'s> {
     /// In cluster version 5, by any token or sign-in with another role.
     Unrecorded,
 }
+
+pub(crate) const HOOKS: Hooks = Hooks {
+    policy_changed: |state, tenant| {
+        state.withdraw_public_shares(tenant);
+        state.review_watch_links(tenant);
+    },
+    ..Hooks::NONE
+};
 
 impl State {
     /// Whether a user has lost the role `admin`. The stored role can't tell, since not every token is recorded.
@@ -117,7 +127,7 @@ impl State {
     }
 
     /// Revokes the watch links that a tenant's new policy forbids to their makers.
-    pub(crate) fn review_watch_links(&mut self, tenant: &TenantId) {
+    fn review_watch_links(&mut self, tenant: &TenantId) {
         let own = self.watch_links.keys().filter(|id| self.tenant_of_meeting(**id).as_ref() == Some(tenant));
         for link in own.map(|id| Secret::WatchLink(*id)).collect::<Vec<Secret>>() {
             if self.cluster_version() >= 5
@@ -188,6 +198,22 @@ impl State {
         matches!(link, Secret::Share { .. }) && maker.key.map_or(has_role, |key| self.is_administrator_key(key))
             || user.kind() == UserKind::Application
             || self.participation(&meeting, user, self.stored_address_in(&meeting, user), false).is_host
+    }
+
+    /// Ends the public links whose makers may not create them any more.
+    fn withdraw_public_shares(&mut self, tenant: &TenantId) {
+        let is_forbidden = |&(meeting, recording): &(MeetingId, RecordingId)| {
+            let maker = self.person_behind(tenant, Secret::Share { meeting, recording }).cloned();
+            let maker = maker.or_else(|| Some(self.listed_meeting(meeting)?.creator.clone()));
+            !self.has_right(tenant, maker.as_ref(), Right::SharePublicly)
+        };
+        let shares = self.recording_shares.iter();
+        let public = shares.filter(|(_, share)| share.tenant == *tenant && share.audience == ShareAudience::Anyone);
+        let forbidden: Vec<(MeetingId, RecordingId)> = public.map(|(key, _)| *key).filter(is_forbidden).collect();
+        for (meeting, recording) in forbidden {
+            self.recording_shares.remove(&(meeting, recording));
+            self.remove_maker(Secret::Share { meeting, recording });
+        }
     }
 }
 

@@ -154,8 +154,38 @@ impl State {
         let is_last = self.administrator_accounts(tenant).chain(of_providers).all(is_theirs);
         if is_last { Err(AccountRejection::LastAdministrator.into()) } else { Ok(()) }
     }
+
+    pub(crate) fn update_person(&mut self, person: &Person) -> Result<Applied, Rejection> {
+        let texts = [Some(&person.name), person.email.as_ref(), person.user_type.as_ref(), person.image.as_ref()];
+        if texts.into_iter().flatten().chain(&person.other_emails).map(String::len).sum::<usize>() > PERSON_TEXT_MAX {
+            return Err(Rejection::TooLarge);
+        }
+        let key = (person.tenant.clone(), person.id.clone());
+        let person = Arc::new(Person { seen_at: self.now, ..person.clone() });
+        let old = self.people.insert(key, Arc::clone(&person));
+        if let Some(old) = &old {
+            self.index.remove_person(old);
+            self.record_rename(&person.tenant, &person.id, &old.name, &person.name);
+        }
+        self.index.add_person(&person);
+        let Person { tenant, id, user_type, .. } = &*person;
+        // An account has its own role, which may have changed since the request read it.
+        let follows_tokens = || self.cluster_version() >= 5 && self.account(tenant, id).is_none();
+        match old {
+            // They may have been invited as co-host while their role was unknown.
+            None => self.enforce_role(tenant, id),
+            Some(old) if old.user_type != *user_type && follows_tokens() => {
+                self.change_role(tenant, id, old.user_type.as_ref(), user_type.as_ref());
+            }
+            Some(_) => {}
+        }
+        Ok(Applied::Done)
+    }
 }
 
 pub(super) fn is_admin(user_type: Option<&String>) -> bool {
     user_type.is_some_and(|user_type| user_type == ADMIN)
 }
+
+/// The maximum size of all texts in a person's record, in bytes.
+pub(crate) const PERSON_TEXT_MAX: usize = 4 * 1024;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use crate::model::{Breakouts, MeetingId, Participant, ParticipantId, ParticipantStatus, RoomId};
-use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, BreakoutRejection, LISTED_PARTICIPANTS_MAX, Rejection, State};
 
 /// The platform names of encoders and players. These clients are never assigned to a room automatically.

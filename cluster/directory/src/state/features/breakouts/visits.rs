@@ -15,11 +15,6 @@ impl State {
         self.breakout_visits.prefixed(&meeting, None).map(|(((_, participant), _), visit)| (*participant, &**visit))
     }
 
-    /// One participant's visits to breakout rooms, oldest first.
-    pub fn room_visits_of(&self, meeting: MeetingId, participant: ParticipantId) -> impl Iterator<Item = &RoomVisit> {
-        self.breakout_visits.prefixed(&(meeting, participant), None).map(|(_, visit)| &**visit)
-    }
-
     /// Records that a participant has moved from one room to another.
     pub(crate) fn record_visit(
         &mut self,

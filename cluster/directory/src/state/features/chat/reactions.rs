@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use crate::model::{MeetingId, MessageId, MessageReactions, ParticipantId, Permission};
 use crate::state::invariant::ensure;
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, ChatRejection, EventKind, REACTION_BYTES_MAX, Rejection, State};
 
 /// The maximum number of different emojis on a message.
@@ -57,7 +58,7 @@ impl State {
             return Err(Rejection::TooLarge);
         }
         let me = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;
-        if !crate::state::features::participants::is_visible(me) {
+        if !is_visible(me) {
             return Err(Rejection::NotConnected);
         }
         let (sequence, message) = self.message_for(meeting, id, participant)?;

@@ -3,7 +3,7 @@
 use super::DEVICES_FOLLOW_SINCE_VERSION;
 use crate::model::{AuditEntry, Meeting, MeetingId, Participant, ParticipantStatus, Role, SubjectId, TenantId, UserId};
 use crate::state::archives::deferred::{Deferred, Work};
-use crate::state::features::participants::is_present;
+use crate::state::records::participants::is_present;
 use crate::state::{PersonIdentity, Secret, State};
 
 impl State {

@@ -11,7 +11,7 @@ use super::LiveKitCommand;
 use super::clients::{MESSAGES_BYTES_MAX, check_size};
 use crate::model::{LiveKitClient, MeetingId, Participant, ParticipantStatus, PublishedTrack, Session, Timestamp};
 use crate::state::due::DUE_MAX;
-use crate::state::features::participants::is_visible;
+use crate::state::records::participants::is_visible;
 use crate::state::{Command, EventContent, State, WebhookEvent};
 
 /// How long a new session has to publish the tracks of the one before it, in milliseconds. The SDKs give up after 10 s.

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::LIVEKIT_METADATA_BYTES_MAX;
 use crate::model::{LiveKitRoom, MeetingId, Participant, TenantId, Timestamp};
-use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_present;
 use crate::state::{EventKind, NewMeeting, Rejection, State};
 
 impl State {

@@ -4,8 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::format::struct_layout;
-use crate::model::{Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Role, UserId, is_same_address};
-use crate::state::{EventKind, Rejection, State};
+use crate::model::{
+    MailKind, MailQuota, Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Role, UserId,
+    is_same_address,
+};
+use crate::state::features::mail::MESSAGE_MAX;
+use crate::state::{Applied, EventKind, Rejection, State};
 
 /// The maximum total size of the names in one event, in bytes. The event has to fit into one stored value.
 const NAMES_MAX: usize = 8 * 1024;
@@ -136,5 +140,28 @@ impl State {
         if !addresses.is_empty() {
             self.cancel_mails(&meeting, |address| addresses.iter().any(|one| is_same_address(one, address)));
         }
+    }
+
+    pub(crate) fn invite_by_mail(
+        &mut self,
+        id: MeetingId,
+        people: &[Invitee],
+        notify: bool,
+        from: &UserId,
+        quota: MailQuota,
+        message: &Arc<str>,
+    ) -> Result<Applied, Rejection> {
+        if message.len() > MESSAGE_MAX {
+            return Err(Rejection::TooLarge);
+        }
+        self.check_mail_limits(id, people, from, quota)?;
+        let participants = self.add_participants(id, people, notify)?;
+        let meeting = Arc::clone(self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?);
+        let records = people.iter().filter_map(|invitee| self.participant_for(id, invitee));
+        let invited = records.filter(|record| record.status == ParticipantStatus::Invited);
+        let addresses: Vec<String> = invited.filter_map(|record| self.address_of(&meeting.tenant, record)).collect();
+        let kind = MailKind::Invitation { from: from.clone(), message: Arc::clone(message) };
+        let (written, dropped) = self.queue_mails(&meeting, addresses, &kind);
+        Ok(Applied::Mailed { participants, written, dropped })
     }
 }

@@ -4,8 +4,8 @@
 
 use crate::format::enum_layout;
 use crate::model::{Author, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, Timestamp};
-use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_present;
 use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// A rehearsal ends when it has been empty for this many milliseconds. A host may need that long to set up devices.

@@ -28,9 +28,9 @@ const RESTARTS_SINCE: u8 = 6;
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub(crate) struct Vacancy {
     /// When the last person left, or a recording or stream was started in the empty meeting.
-    empty_since: Option<Timestamp>,
+    pub(crate) empty_since: Option<Timestamp>,
     /// Whether the meeting was cleared since then.
-    is_cleared: bool,
+    pub(crate) is_cleared: bool,
     /// Whether the last host has left, and nobody could take over.
     pub(crate) needs_host: bool,
     /// The regular hosts' features and denied permissions, once an acting host has changed them.
@@ -57,31 +57,6 @@ impl State {
 
     pub(crate) fn empty_since(&self, meeting: MeetingId) -> Option<Timestamp> {
         self.vacancies.get(&meeting)?.empty_since
-    }
-
-    pub(crate) fn change_vacancy(&mut self, meeting: MeetingId, change: impl FnOnce(&mut Vacancy)) {
-        if self.cluster_version() < 5 || !self.meeting(meeting).is_some_and(is_live) {
-            return;
-        }
-        let old = self.vacancies.get(&meeting).cloned().unwrap_or_default();
-        let mut new = old.clone();
-        change(&mut new);
-        if new == old {
-            return;
-        }
-        if new == Vacancy::default() {
-            self.vacancies.remove(&meeting);
-        } else {
-            self.vacancies.insert(meeting, new);
-        }
-    }
-
-    /// Starts or restarts the time after which the meeting is deserted, if it is empty.
-    pub(crate) fn note_if_empty(&mut self, meeting: MeetingId) {
-        let now = Some(self.now);
-        if self.visible(meeting).next().is_none() {
-            self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (now, false));
-        }
     }
 
     /// Starts that time for the meetings that an earlier cluster version has left empty.

@@ -6,8 +6,8 @@
 
 use crate::model::{Meeting, Participant, Permission, Role};
 use crate::state::State;
-use crate::state::features::participants::is_present;
 use crate::state::features::participants::second_device::role_beside;
+use crate::state::records::participants::is_present;
 
 fn gives_devices_roles(meeting: &Meeting) -> bool {
     Permission::SINCE_5.iter().any(|permission| meeting.denied.contains(permission))

@@ -11,6 +11,7 @@ use crate::model::{
     Meeting, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Permission, Right, Role,
     Succession, Timestamp, UserId, UserKind,
 };
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, MeetingPatch, Rejection, State};
 
 /// How long a successor has only co-host rights before being promoted to host, in milliseconds.
@@ -60,7 +61,7 @@ impl State {
         let reverts_to = Some(participant.assigned_role()).filter(|assigned| is_temporary && *assigned != role);
         // Clear `succession`, so that an explicitly set role is not reverted when another host returns.
         if before != role || participant.succession.is_some() || participant.reverts_to != reverts_to {
-            let is_host = role == Role::Host && crate::state::features::participants::is_visible(&participant);
+            let is_host = role == Role::Host && is_visible(&participant);
             let waits = participant.status == ParticipantStatus::Waiting;
             let participant = Participant { role, succession: None, reverts_to, stage: None, ..participant };
             self.put_and_notify(participant.clone());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::{Meeting, Participant, ParticipantId, ParticipantStatus, UserId};
 use crate::state::State;
-use crate::state::features::participants::is_present;
+use crate::state::records::participants::is_present;
 
 impl State {
     /// Finds the other records of the people behind `named`. Hosts and co-hosts are affected only if they are named

@@ -4,6 +4,7 @@
 //! participant leaves; a lost connection doesn't end it.
 
 use crate::model::{MeetingId, Participant, ParticipantId};
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, Rejection, State};
 
 /// The maximum number of spotlighted participants in a meeting. With more, their tiles would no longer be large.
@@ -33,7 +34,7 @@ impl State {
         };
         let changed: Vec<Participant> =
             found.into_iter().filter(|one| one.spotlighted_at.is_some() != spotlighted).cloned().collect();
-        if spotlighted && changed.iter().any(|one| !crate::state::features::participants::is_visible(one)) {
+        if spotlighted && changed.iter().any(|one| !is_visible(one)) {
             return Err(Rejection::NotConnected);
         }
         if spotlighted && present.len() + changed.len() > SPOTLIGHTS_MAX {

@@ -1,9 +1,7 @@
 //! Viewers: people who watch a meeting without participating. They have no participant records and don't appear in the
 //! roster. Each node reports only how many it serves, so thousands of viewers cause only an occasional update.
 
-use std::collections::BTreeSet;
-
-use crate::model::{MeetingId, Node, NodeId};
+use crate::model::{MeetingId, NodeId};
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::{Applied, EventKind, Rejection, State};
@@ -14,26 +12,6 @@ impl State {
     pub fn audience(&self, meeting: MeetingId) -> u32 {
         let sizes = self.audience_nodes(meeting).filter_map(|node| self.audiences.get(&(node, meeting)));
         sizes.fold(0, |sum, size| sum.saturating_add(*size))
-    }
-
-    /// The nodes that serve viewers of a meeting.
-    pub fn audience_nodes(&self, meeting: MeetingId) -> impl Iterator<Item = NodeId> + '_ {
-        self.index.nodes.audiences.prefixed(&meeting).map(|key| key.1)
-    }
-
-    /// The nodes that serve participants or viewers of a meeting.
-    pub fn nodes_serving(&self, meeting: MeetingId) -> impl Iterator<Item = &Node> {
-        let mut nodes: BTreeSet<NodeId> = self.audience_nodes(meeting).collect();
-        // The encoder needs the notices with interim captions.
-        nodes.extend(self.stream(meeting).map(|stream| stream.encoder.node));
-        // Search the shorter of the two lists.
-        if self.connected_count(meeting) as usize <= self.nodes.len() {
-            nodes.extend(self.connected(meeting).filter_map(|one| Some(one.session.as_ref()?.node)));
-        } else {
-            let serves = |node: &NodeId| self.index.sessions.prefixed(&(*node, meeting)).next().is_some();
-            nodes.extend(self.nodes().map(|node| node.id).filter(serves));
-        }
-        nodes.into_iter().filter_map(|node| self.node(node))
     }
 
     pub(crate) fn set_audience(

@@ -1,8 +1,8 @@
 //! A user's second device: a separate participant that follows their own record. Two attributes link the records, so
 //! that the clients can agree which of them has the sound. `api/adr/0029-second-device.md` gives the reasons.
 
-use super::is_visible;
 use crate::model::{Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Permission, Role, UserId};
+use crate::state::records::participants::is_visible;
 use crate::state::{Place, Rejection, State};
 
 /// On a second device: the id of the user's own record.
@@ -23,18 +23,6 @@ impl State {
         self.devices_of(meeting, user)
             .filter(|one| one.user.is_none())
             .find(|one| one.device.is_second() && !one.was_removed && one.status != ParticipantStatus::Removed)
-    }
-
-    /// The own record of a second device's user. `None` for any other record.
-    pub(crate) fn first_device_of(&self, second: &Participant) -> Option<&Participant> {
-        let owner = second.device.owner.as_ref().filter(|_| second.device.is_second())?;
-        let first = self.standing_of_user(self.meeting(second.meeting)?, owner).record()?;
-        self.participant(second.meeting, first.id).filter(|first| first.id != second.id)
-    }
-
-    /// The record that acts for a participant: a second device's first, while that is in the meeting.
-    pub(crate) fn leading_device<'s>(&'s self, one: &'s Participant) -> &'s Participant {
-        self.first_device_of(one).filter(|first| is_visible(first)).unwrap_or(one)
     }
 
     /// The second device that is in the meeting with a user's own record.

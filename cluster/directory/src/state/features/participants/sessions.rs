@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::is_visible;
 use crate::model::{
     Features, LiveKitClient, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus,
     PublishedTrack, Role, Session, SessionId, Source, SourceType,
 };
 use crate::state::index::is_live;
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, Command, Rejection, State, WebhookEvent};
 
 impl State {

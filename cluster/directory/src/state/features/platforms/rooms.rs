@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::{PlatformCommand, PlatformMeeting, RoomKey, RoomSettings, merged};
 use crate::model::{MeetingId, Participant, Recording, RecordingStatus, TenantId, Timestamp, UserId};
-use crate::state::features::participants::is_present;
+use crate::state::records::participants::is_present;
 use crate::state::{Command, NewMeeting, Rejection, State};
 
 /// A meeting ends when it has been empty for this many milliseconds. Its recording is available only then.

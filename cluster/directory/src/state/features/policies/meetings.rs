@@ -5,13 +5,14 @@
 
 use crate::model::{
     AttendeePermissions, Features, Meeting, MeetingDefaults, MeetingId, MeetingStatus, MeetingType, Participant,
-    Permission, Policy, Recording, RecordingAccess, RecordingConfig, RecordingId, RecordingShare, Right, Role,
-    ShareAudience, TenantId, UserId, UserKind,
+    Permission, Policy, Recording, RecordingAccess, RecordingConfig, RecordingShare, Right, Role, TenantId, UserId,
+    UserKind,
 };
+use crate::state::features::HOOKS;
 use crate::state::features::moderation::hosts::leads;
-use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
-use crate::state::{EventKind, MeetingPatch, NewMeeting, PolicyRejection, Secret, State};
+use crate::state::records::participants::is_visible;
+use crate::state::{EventKind, MeetingPatch, NewMeeting, PolicyRejection, State};
 
 impl NewMeeting {
     pub(super) fn lockable_settings(&self) -> MeetingDefaults {
@@ -103,8 +104,7 @@ impl State {
             self.conform_meeting(id);
             self.announce_rights(id);
         }
-        self.withdraw_public_shares(tenant);
-        self.review_watch_links(tenant);
+        HOOKS.iter().for_each(|hooks| (hooks.policy_changed)(self, tenant));
     }
 
     /// Applies the policy to the meetings of a user whose role has changed or become known.
@@ -204,22 +204,6 @@ impl State {
             self.check_start(meeting)?;
         }
         Ok(one)
-    }
-
-    /// Ends the public links whose makers may not create them any more.
-    fn withdraw_public_shares(&mut self, tenant: &TenantId) {
-        let is_forbidden = |&(meeting, recording): &(MeetingId, RecordingId)| {
-            let maker = self.person_behind(tenant, Secret::Share { meeting, recording }).cloned();
-            let maker = maker.or_else(|| Some(self.listed_meeting(meeting)?.creator.clone()));
-            !self.has_right(tenant, maker.as_ref(), Right::SharePublicly)
-        };
-        let shares = self.recording_shares.iter();
-        let public = shares.filter(|(_, share)| share.tenant == *tenant && share.audience == ShareAudience::Anyone);
-        let forbidden: Vec<(MeetingId, RecordingId)> = public.map(|(key, _)| *key).filter(is_forbidden).collect();
-        for (meeting, recording) in forbidden {
-            self.recording_shares.remove(&(meeting, recording));
-            self.remove_maker(Secret::Share { meeting, recording });
-        }
     }
 }
 

@@ -52,10 +52,4 @@ impl State {
         let ended = self.all_recordings().filter(|one| !one.is_held);
         ended.filter_map(move |one| Some((one.ended_at?.after(kept), one))).filter(move |(at, _)| *at <= time)
     }
-
-    /// The tenant of a meeting, resident or archived.
-    #[must_use]
-    pub fn tenant_of_meeting(&self, id: MeetingId) -> Option<TenantId> {
-        self.meeting(id).map(|one| one.tenant.clone()).or_else(|| Some(self.archive(id)?.owner().0))
-    }
 }

@@ -68,18 +68,6 @@ impl State {
         self.forgotten.keys().copied()
     }
 
-    pub(crate) fn is_forgotten(&self, subject: SubjectId) -> bool {
-        self.forgotten.contains_key(&subject)
-    }
-
-    /// Makes every node delete the key of a subject.
-    pub(crate) fn revoke_subject_key(&mut self, subject: SubjectId) {
-        if let Some(before) = self.forgotten.insert(subject, self.revision) {
-            self.index.forgotten.remove(&(before, subject));
-        }
-        self.index.forgotten.insert((self.revision, subject));
-    }
-
     /// The emails that a person has sent or received, oldest first.
     pub fn mails_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = &'s Mail> {
         let entered = identity.entered_addresses.iter().map(|(_, address)| address);
@@ -389,14 +377,6 @@ impl State {
 /// Whether a participant record is of a WHIP or WHEP client whose owner was not recorded.
 pub(crate) fn is_client_without_owner(one: &Participant) -> bool {
     one.user.is_none() && one.device.owner.is_none() && [WHIP, WHEP].contains(&one.device.platform.as_str())
-}
-
-/// Whether a participant record belongs to an erased person.
-pub(crate) fn is_forgotten(record: &Participant) -> bool {
-    record.status == ParticipantStatus::Removed
-        && record.user.is_none()
-        && record.email.is_none()
-        && record.name == ANONYMOUS
 }
 
 #[cfg(test)]

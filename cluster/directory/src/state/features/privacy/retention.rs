@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use crate::model::{Author, Meeting, MeetingId, Recording, Timestamp};
-use crate::state::{Applied, Command, RecordingCommand, State};
+use crate::model::{Meeting, MeetingId, Timestamp};
+use crate::state::State;
 
 impl State {
     /// The meetings that have been over for longer than `kept` at `now`, oldest first. A scheduled meeting that never
@@ -12,21 +12,6 @@ impl State {
     /// hold or has a longer retention time.
     pub fn expired_meetings(&self, now: Timestamp, kept: Duration) -> impl Iterator<Item = Cow<'_, Meeting>> {
         self.over_before(now.before(kept)).filter(move |meeting| !self.keeps_meeting(meeting.id, now))
-    }
-
-    /// The author for a deletion by retention in a meeting; `None` while some nodes would not audit it.
-    #[must_use]
-    pub fn retention_author(&self, meeting: MeetingId) -> Option<Author> {
-        let record = self.listed_meeting(meeting).filter(|_| self.cluster_version() >= 4)?;
-        Some(Author::retention(record.tenant.clone()))
-    }
-
-    /// One command deletes the expired recordings of many tenants, so each needs an entry of its own.
-    pub(crate) fn audit_expiry(&mut self, recording: &Recording) {
-        if let Some(author) = self.retention_author(recording.meeting) {
-            let deletion = RecordingCommand::Delete { meeting: recording.meeting, recording: recording.id };
-            self.append_audit_entry(&author, &Command::Recording(deletion), &Applied::Done);
-        }
     }
 
     /// Whether [`Self::expired_meetings`] returns this meeting.

@@ -118,7 +118,7 @@ impl State {
     }
 
     /// Checks that another guest can join from this device's network address.
-    pub(super) fn check_new_guest(&self, meeting: MeetingId, device: &Device) -> Result<(), Rejection> {
+    pub(crate) fn check_new_guest(&self, meeting: MeetingId, device: &Device) -> Result<(), Rejection> {
         let Some(limit) = self.brief_visits_max(meeting).map(|kept| kept * GUESTS_FACTOR) else { return Ok(()) };
         let Some(since) = self.meeting(meeting).map(|one| one.ended_at.or(one.started_at)) else { return Ok(()) };
         let latest = self.ledger.guests.by_network.prefixed(&network(meeting, device)).rev().nth(limit as usize - 1);

@@ -11,8 +11,8 @@ use crate::model::{
     Timestamp,
 };
 use crate::state::content::{Archiving, Audience, Declaration, Erasure, Expiry, Hold, Limit, tables};
-use crate::state::features::participants::is_present;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_present;
 use crate::state::{Action, Applied, EventKind, FeatureCommand, MeetingList, Properties, Rejection, State};
 
 /// A command about consent to being recorded.

@@ -3,7 +3,7 @@
 
 use crate::model::{Participant, ParticipantId, Recording, RecordingStatus};
 use crate::state::State;
-use crate::state::features::participants::is_visible;
+use crate::state::records::participants::is_visible;
 
 impl State {
     /// The participants whose erasure from a recording is pending. The recording may not actually contain their media.

@@ -12,6 +12,7 @@ use uuid::{Builder, Uuid};
 use super::{Delivery, DeliveryStatus, EventContent, ReplaySelection, Webhook, WebhookEvent};
 use crate::model::{DeliveryId, MeetingId, TenantId, Timestamp, WebhookId};
 use crate::record::measure;
+use crate::state::content::{ANONYMOUS, declarations};
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::index::Index;
 use crate::state::{Applied, Rejection, State, WebhookRejection};
@@ -196,7 +197,7 @@ impl State {
     }
 
     /// Evicts deliveries until they are within the limits.
-    pub(super) fn trim_deliveries(&mut self, tenant: &TenantId) {
+    pub(crate) fn trim_deliveries(&mut self, tenant: &TenantId) {
         while let Some(webhook) = self.overfull_webhook(tenant) {
             let Some((_, class, oldest)) = self.index.evictable_deliveries.prefixed(&webhook).next().copied() else {
                 return;
@@ -231,7 +232,7 @@ impl State {
         }
     }
 
-    pub(super) fn put_delivery(&mut self, delivery: Delivery) {
+    pub(crate) fn put_delivery(&mut self, delivery: Delivery) {
         let key = (delivery.webhook, delivery.id);
         let old = self.deliveries.get(&key).cloned();
         self.index.change_delivery(old.as_deref(), Some(&delivery));
@@ -269,6 +270,20 @@ impl State {
         }
         let orphan = self.deliveries.values().find(|one| self.webhook(&one.tenant, one.webhook).is_none());
         orphan.map_or(Ok(()), |one| Err(format!("broken invariant: {} belongs to a webhook", one.id)))
+    }
+
+    /// Whether an event reports content from an erased person, or deleted content that may have been theirs.
+    pub(crate) fn reports_erased(&self, delivery: &Delivery) -> bool {
+        // Cluster version 2 does not erase the stored responses.
+        let Some(meeting) = delivery.meeting.filter(|_| self.cluster_version() >= 3) else { return false };
+        if self.archive(meeting).is_some() {
+            // The content is not at hand, so any erasure since the event counts.
+            return self.forgot_at > position(delivery.id).0;
+        }
+        if let EventContent::Participant(one) = &delivery.content {
+            return one.name == ANONYMOUS && self.is_erased(meeting, one.id);
+        }
+        declarations().any(|kind| (kind.erasure.is_reported)(self, meeting, delivery))
     }
 }
 

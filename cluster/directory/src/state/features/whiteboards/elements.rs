@@ -6,7 +6,7 @@ use super::{
     DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, PURGE_BATCH, WHITEBOARD_ELEMENTS_MAX, WhiteboardSize,
 };
 use crate::model::{ElementId, ElementVersion, MeetingId, Whiteboard, WhiteboardElement, WhiteboardId};
-use crate::state::features::privacy::erasure::is_forgotten;
+use crate::state::records::participants::is_forgotten;
 use crate::state::{ContentKind, State};
 
 /// Stored elements may exceed the limits by this factor; further elements are dropped. Each node enforces the limits

@@ -17,10 +17,10 @@ use crate::model::{
     SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, StoredObject, Timestamp, Whiteboard,
     WhiteboardId, slide_file,
 };
-use crate::state::features::participants::is_visible;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
+use crate::state::records::participants::is_visible;
 use crate::state::{Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, State, WhiteboardRejection};
 
 /// An upload announces only every this many pages, since each announcement wakes all sessions of the meeting.

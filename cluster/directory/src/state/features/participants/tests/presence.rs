@@ -2,7 +2,7 @@
 
 use super::resume::resume;
 use crate::model::Absence;
-use crate::state::features::participants::presence::ABSENCES_MAX;
+use crate::state::records::presence::ABSENCES_MAX;
 use crate::state::tests::*;
 
 impl Log {

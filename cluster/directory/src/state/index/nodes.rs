@@ -9,7 +9,7 @@ use crate::state::tables::{Set, Table};
 
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct NodeIndex {
-    pub(super) summary: Arc<Summary>,
+    pub(crate) summary: Arc<Summary>,
     /// Nodes without clients are omitted.
     clients: Table<NodeId, Clients>,
     /// The nodes that serve viewers of each meeting.
@@ -18,23 +18,23 @@ pub(crate) struct NodeIndex {
 
 /// It is computed again whenever the record of a node changes.
 #[derive(Debug, PartialEq, Default)]
-pub(super) struct Summary {
+pub(crate) struct Summary {
     /// The epoch of each node that is up.
-    pub(super) up: Arc<BTreeMap<NodeId, u64>>,
-    pub(super) available: Vec<NodeId>,
-    pub(super) supported_version: Option<u8>,
+    pub(crate) up: Arc<BTreeMap<NodeId, u64>>,
+    pub(crate) available: Vec<NodeId>,
+    pub(crate) supported_version: Option<u8>,
 }
 
 /// The clients of one node.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
-pub(super) struct Clients {
-    pub(super) sessions: usize,
-    pub(super) waiting: usize,
-    pub(super) viewers: usize,
+pub(crate) struct Clients {
+    pub(crate) sessions: usize,
+    pub(crate) waiting: usize,
+    pub(crate) viewers: usize,
 }
 
 impl Summary {
-    pub(super) fn of(state: &State) -> Arc<Self> {
+    pub(crate) fn of(state: &State) -> Arc<Self> {
         let up = state.nodes().filter(|node| node.status == NodeStatus::Up);
         Arc::new(Self {
             up: Arc::new(up.map(|node| (node.id, node.epoch)).collect()),
@@ -54,7 +54,7 @@ impl NodeIndex {
         index
     }
 
-    pub(super) fn clients(&self, node: NodeId) -> Clients {
+    pub(crate) fn clients(&self, node: NodeId) -> Clients {
         self.clients.get(&node).copied().unwrap_or_default()
     }
 

@@ -15,7 +15,7 @@ use crate::state::invariant::ensure;
 pub(crate) const ABSENCES_MAX: usize = if cfg!(test) { 4 } else { 100 };
 
 /// The end time of a period that is still ongoing; later than any real time.
-pub(super) const NOT_YET: Timestamp = Timestamp::from_millis(i64::MAX);
+pub(crate) const NOT_YET: Timestamp = Timestamp::from_millis(i64::MAX);
 
 /// A period that a participant spent in one room of a meeting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::queue::position;
-use super::{Delivery, EventContent, Webhook};
 use crate::model::{Device, MeetingId, Participant, ParticipantId, UserId};
-use crate::state::content::{ANONYMOUS, declarations};
+use crate::state::content::ANONYMOUS;
+use crate::state::features::webhooks::{Delivery, EventContent, Webhook};
 use crate::state::{PersonIdentity, State};
 
 impl State {
@@ -44,20 +43,6 @@ impl State {
             self.put_delivery(delivery);
         }
         self.trim_deliveries(tenant);
-    }
-
-    /// Whether an event reports content from an erased person, or deleted content that may have been theirs.
-    pub(super) fn reports_erased(&self, delivery: &Delivery) -> bool {
-        // Cluster version 2 does not erase the stored responses.
-        let Some(meeting) = delivery.meeting.filter(|_| self.cluster_version() >= 3) else { return false };
-        if self.archive(meeting).is_some() {
-            // The content is not at hand, so any erasure since the event counts.
-            return self.forgot_at > position(delivery.id).0;
-        }
-        if let EventContent::Participant(one) = &delivery.content {
-            return one.name == ANONYMOUS && self.is_erased(meeting, one.id);
-        }
-        declarations().any(|kind| (kind.erasure.is_reported)(self, meeting, delivery))
     }
 }
 

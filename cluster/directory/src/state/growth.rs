@@ -2,10 +2,10 @@
 //!
 //! Calls, joins, moderation, deletions and administration always continue. What they store has limits of its own.
 
+use super::features::meetings::settings::patched;
+use super::{Command, Growth, MeetingPatch, Rejection, State};
 use crate::model::MeetingId;
 use crate::record::measure;
-use crate::state::features::meetings::settings::patched;
-use crate::state::{Command, Growth, MeetingPatch, Rejection, State};
 
 /// The number of bytes by which a change of settings can enlarge a meeting's record without counting as content. It
 /// lets a host set a password.

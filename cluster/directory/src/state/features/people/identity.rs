@@ -8,10 +8,11 @@ mod links;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::once;
 
+pub use links::LINKED_IDS_MAX;
+
 use crate::format::struct_layout;
 use crate::model::{Mail, MeetingId, Participant, SubjectId, TenantId, UserId, is_same_address};
 use crate::state::State;
-pub use links::LINKED_IDS_MAX;
 
 /// How many bytes the addresses and names of former ids can add to an identity, which must fit into one row.
 const FORMER_TEXTS_MAX: usize = 10 * 1024;

@@ -1,14 +1,17 @@
-//! The directory of a tenant's users. [`crate::search`] finds them by name.
+//! Who people are: the directory of a tenant's users, with their ids, accounts and roles. [`crate::search`] finds them by
+//! name. A change to a person can concern every feature, so the commands are in `accounts`, a higher layer.
+
+pub(crate) mod accounts;
+pub(crate) mod identity;
+pub(crate) mod roles;
+pub(crate) mod secrets;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::model::{Person, TenantId, UserId, is_same_address};
+use crate::state::State;
 use crate::state::index::address_digest;
-use crate::state::{Applied, Rejection, State};
-
-/// The maximum size of all texts in a person's record, in bytes.
-const PERSON_TEXT_MAX: usize = 4 * 1024;
 
 /// How many former names of a user are kept, and the maximum size of each in bytes. Together they must fit into one row.
 const FORMER_NAMES_MAX: usize = 20;
@@ -88,7 +91,7 @@ impl State {
     }
 
     /// Like [`Self::is_address_of_other`], for a person with several ids.
-    pub(super) fn is_address_of_others(
+    pub(crate) fn is_address_of_others(
         &self,
         tenant: &TenantId,
         address: &str,
@@ -169,32 +172,5 @@ impl State {
             image: None,
             seen_at: invitation.created_at,
         }))
-    }
-
-    pub(crate) fn update_person(&mut self, person: &Person) -> Result<Applied, Rejection> {
-        let texts = [Some(&person.name), person.email.as_ref(), person.user_type.as_ref(), person.image.as_ref()];
-        if texts.into_iter().flatten().chain(&person.other_emails).map(String::len).sum::<usize>() > PERSON_TEXT_MAX {
-            return Err(Rejection::TooLarge);
-        }
-        let key = (person.tenant.clone(), person.id.clone());
-        let person = Arc::new(Person { seen_at: self.now, ..person.clone() });
-        let old = self.people.insert(key, Arc::clone(&person));
-        if let Some(old) = &old {
-            self.index.remove_person(old);
-            self.record_rename(&person.tenant, &person.id, &old.name, &person.name);
-        }
-        self.index.add_person(&person);
-        let Person { tenant, id, user_type, .. } = &*person;
-        // An account has its own role, which may have changed since the request read it.
-        let follows_tokens = || self.cluster_version() >= 5 && self.account(tenant, id).is_none();
-        match old {
-            // They may have been invited as co-host while their role was unknown.
-            None => self.enforce_role(tenant, id),
-            Some(old) if old.user_type != *user_type && follows_tokens() => {
-                self.change_role(tenant, id, old.user_type.as_ref(), user_type.as_ref());
-            }
-            Some(_) => {}
-        }
-        Ok(Applied::Done)
     }
 }

@@ -10,14 +10,14 @@
 //!
 //! A meeting can also hide the chat from when a reader was not there: see [`State::chat_periods_of`].
 
-use super::is_present;
-use super::presence::{NOT_YET, Stay};
 use crate::model::{
     ChatHistory, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, ParticipantId, ParticipantStatus,
     Timestamp,
 };
 use crate::state::State;
 use crate::state::index::is_live;
+use crate::state::records::participants::is_present;
+use crate::state::records::presence::{NOT_YET, Stay};
 
 /// Earlier than any real time.
 const EVER: Timestamp = Timestamp::from_millis(i64::MIN);

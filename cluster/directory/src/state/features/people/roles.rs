@@ -1,7 +1,8 @@
 //! Finds the role by which a policy treats a person, and who belongs to the organisation.
 
 use crate::model::{
-    ADMIN, APPLICATION_ROLE, Author, GUEST_ROLE, Participant, ParticipantStatus, Right, TenantId, UserId, UserKind,
+    ADMIN, APPLICATION_ROLE, Author, GUEST_ROLE, Participant, ParticipantStatus, Person, Policy, Right, TenantId,
+    UserId, UserKind,
 };
 use crate::state::State;
 
@@ -62,7 +63,7 @@ impl State {
     }
 
     /// Whether a participant may be host or co-host.
-    pub(super) fn may_host(&self, tenant: &TenantId, one: &Participant) -> bool {
+    pub(crate) fn may_host(&self, tenant: &TenantId, one: &Participant) -> bool {
         // An application's rights are only for those whom it has made hosts.
         if let Some(link) = one.link.filter(|link| !link.role.can_moderate()) {
             let role = link.is_guest.then_some(GUEST_ROLE);
@@ -77,7 +78,7 @@ impl State {
     }
 
     /// The role of a person who has never signed in is unknown, so it is checked when they join.
-    pub(super) fn invitee_may_host(&self, tenant: &TenantId, user: Option<&UserId>, email: Option<&str>) -> bool {
+    pub(crate) fn invitee_may_host(&self, tenant: &TenantId, user: Option<&UserId>, email: Option<&str>) -> bool {
         let is_known = |user: &&UserId| self.account(tenant, user).is_some() || self.person(tenant, user).is_some();
         let known = user.filter(is_known).or_else(|| self.user_at(tenant, email?));
         known.is_none_or(|user| self.has_right(tenant, Some(user), Right::Host))
@@ -85,7 +86,7 @@ impl State {
 
     /// Whether an invited user id or email address is outside the organisation. An unknown user id is not, because only
     /// the tenant's own identity provider can make use of it.
-    pub(super) fn is_outsider(&self, tenant: &TenantId, name: &str) -> bool {
+    pub(crate) fn is_outsider(&self, tenant: &TenantId, name: &str) -> bool {
         let user = name.parse::<UserId>().ok();
         if user.as_ref().is_some_and(|user| self.person(tenant, user).is_some()) {
             return false;
@@ -97,5 +98,23 @@ impl State {
             || self.invitations_to(tenant, name).any(|one| one.expires_at > self.now)
             || self.policy(tenant).is_some_and(|policy| policy.owns_address(name));
         !is_member
+    }
+
+    /// The policy of a tenant; `None` until an administrator has chosen one.
+    #[must_use]
+    pub fn policy(&self, tenant: &TenantId) -> Option<&Policy> {
+        self.policies.get(tenant).map(|stored| &*stored.policy)
+    }
+
+    /// The role by which a policy treats the meetings that a user has created.
+    pub(crate) fn creator_role(&self, tenant: &TenantId, creator: &UserId) -> Option<&str> {
+        // A person whose id the key has used gets their role from their tokens.
+        let is_only_a_key = |role: &&String| {
+            let is_from_key =
+                |one: &Person| one.email.is_none() && one.user_type.as_ref().is_none_or(|own| own == *role);
+            self.keys_of(tenant, creator).next().is_none() && self.person(tenant, creator).is_none_or(is_from_key)
+        };
+        let kept = self.key_roles.get(&(tenant.clone(), creator.clone())).filter(is_only_a_key);
+        kept.map(String::as_str).or_else(|| self.role_of(tenant, Some(creator)))
     }
 }

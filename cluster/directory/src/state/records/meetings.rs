@@ -1,0 +1,98 @@
+//! Lookups of meetings and their rooms.
+
+use crate::model::{Breakouts, Meeting, MeetingId, MeetingStatus, PersonalRoom, Room, RoomId, TenantId, UserId};
+use crate::state::features::meetings::vacancies::Vacancy;
+use crate::state::index::is_live;
+use crate::state::{Rejection, State};
+
+impl State {
+    /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
+    #[must_use]
+    pub fn meeting(&self, id: MeetingId) -> Option<&Meeting> {
+        self.meetings.get(&id).map(|meeting| &**meeting)
+    }
+
+    /// All resident meetings, oldest first.
+    pub fn meetings(&self) -> impl DoubleEndedIterator<Item = &Meeting> {
+        self.meetings.values().map(|meeting| &**meeting)
+    }
+
+    #[must_use]
+    pub fn room(&self, id: RoomId) -> Option<&Room> {
+        self.rooms.get(&id)
+    }
+
+    /// Whether `occurrence` is the latest occurrence of a meeting; see [`crate::model::Meeting::occurrence`].
+    #[must_use]
+    pub fn is_of_latest_occurrence(&self, meeting: MeetingId, occurrence: u32) -> bool {
+        self.meeting(meeting).is_some_and(|record| {
+            let ended = u32::from(!is_live(record));
+            occurrence + ended >= record.occurrence
+        })
+    }
+
+    /// Returns the meeting, or an error if it has ended.
+    pub(crate) fn unless_ended(&self, meeting: MeetingId) -> Result<&Meeting, Rejection> {
+        let record = self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?;
+        match record.status {
+            MeetingStatus::Ended => Err(Rejection::MeetingEnded),
+            MeetingStatus::Scheduled | MeetingStatus::Live | MeetingStatus::Paused => Ok(record),
+        }
+    }
+
+    /// The tenant of a meeting, resident or archived.
+    #[must_use]
+    pub fn tenant_of_meeting(&self, id: MeetingId) -> Option<TenantId> {
+        self.meeting(id).map(|one| one.tenant.clone()).or_else(|| Some(self.archive(id)?.owner().0))
+    }
+
+    /// The breakout rooms of a meeting, if it has any.
+    #[must_use]
+    pub fn breakouts(&self, meeting: MeetingId) -> Option<&Breakouts> {
+        self.breakouts.get(&meeting).map(|breakouts| &**breakouts)
+    }
+
+    #[must_use]
+    pub fn personal_room(&self, tenant: &TenantId, user: &UserId) -> Option<&PersonalRoom> {
+        self.personal_rooms.get(&(tenant.clone(), user.clone()))
+    }
+
+    /// Whether a meeting is a visit to a personal room.
+    #[must_use]
+    pub fn is_personal(&self, meeting: &Meeting) -> bool {
+        // Cluster version 3 does not mark visits, and a room refers only to its latest one.
+        let is_past_visit = || meeting.status == MeetingStatus::Ended && meeting.name == PersonalRoom::TITLE;
+        let is_visit_to = |room: &PersonalRoom| room.meeting == Some(meeting.id) || is_past_visit();
+        meeting.is_personal || self.personal_room(&meeting.tenant, &meeting.creator).is_some_and(is_visit_to)
+    }
+
+    /// Whether commands follow the rules of a personal room. Cluster version 3 treats visits like other meetings.
+    pub(crate) fn keeps_visitors_apart(&self, meeting: MeetingId) -> bool {
+        self.cluster_version() >= 4 && self.meeting(meeting).is_some_and(|record| self.is_personal(record))
+    }
+
+    /// Starts or restarts the time after which the meeting is deserted, if it is empty.
+    pub(crate) fn note_if_empty(&mut self, meeting: MeetingId) {
+        let now = Some(self.now);
+        if self.visible(meeting).next().is_none() {
+            self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (now, false));
+        }
+    }
+
+    pub(crate) fn change_vacancy(&mut self, meeting: MeetingId, change: impl FnOnce(&mut Vacancy)) {
+        if self.cluster_version() < 5 || !self.meeting(meeting).is_some_and(is_live) {
+            return;
+        }
+        let old = self.vacancies.get(&meeting).cloned().unwrap_or_default();
+        let mut new = old.clone();
+        change(&mut new);
+        if new == old {
+            return;
+        }
+        if new == Vacancy::default() {
+            self.vacancies.remove(&meeting);
+        } else {
+            self.vacancies.insert(meeting, new);
+        }
+    }
+}
