@@ -110,8 +110,7 @@
   });
   const status = $derived.by(() => {
     if (isConnected) return text.prejoin.connected;
-    if (isOffStage) return text.prejoin.webinar;
-    if (isHidden) return text.prejoin.joinsHidden;
+    if (isHidden) return isOffStage ? text.prejoin.webinar : text.prejoin.joinsHidden;
     if (listenOnly) return text.prejoin.listenOnly;
     return joinsMuted ? `${text.prejoin.private} ${text.prejoin.joinsMuted}` : text.prejoin.private;
   });
