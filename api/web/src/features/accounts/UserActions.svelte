@@ -61,8 +61,19 @@
           run: () => createLink().catch(onerror),
         },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
-      !isOutsider(user) && { name: 'transfer-meetings', label: words.transfer.action, icon: 'calendar', run: () => (isTransferring = true) },
-      !isSelf && !isOutsider(user) && { name: 'link-user', label: words.link.action, icon: 'link', run: () => (dialog = 'link') },
+      !isOutsider(user) && {
+        name: 'transfer-meetings',
+        label: words.transfer.action,
+        icon: 'calendar',
+        run: () => (isTransferring = true),
+      },
+      !isSelf &&
+        !isOutsider(user) && {
+          name: 'link-user',
+          label: words.link.action,
+          icon: 'link',
+          run: () => (dialog = 'link'),
+        },
       isDisabled && {
         name: 'enable-user',
         label: words.enable.action,

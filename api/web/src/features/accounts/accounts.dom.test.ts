@@ -87,7 +87,7 @@ it("shows an application's user with their id, and offers only export and erasur
 it('erases an invited guest by their address', async () => {
   renderActionsForBob({ user_id: 'mailto:bob@example.org', sign_in: 'guest' });
   await click('user-actions', 'erase-user', 'understood', 'confirm-erase');
-  const request = 'DELETE /api/people/mailto%3Abob%40example.org';
+  const request = 'DELETE /api/people/mailto:bob@example.org';
   await server.received(request);
   expect(server.queries.get(request)).toEqual({});
 });

@@ -50,7 +50,13 @@ export const usersText = translated('users', {
   you: 'You',
   unverified: 'Name not verified',
   linked: 'Linked',
-  signIn: { password: 'Password', provider: 'Single sign-on', none: 'Account removed', application: 'Application', guest: 'Guest' },
+  signIn: {
+    password: 'Password',
+    provider: 'Single sign-on',
+    none: 'Account removed',
+    application: 'Application',
+    guest: 'Guest',
+  },
   actions: (name: string) => `Actions for ${name}`,
   cancel: 'Cancel',
 

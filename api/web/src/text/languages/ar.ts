@@ -2661,7 +2661,13 @@ export const portal: PortalTexts = {
     you: 'أنت',
     unverified: 'الاسم غير موثّق',
     linked: 'مرتبط',
-    signIn: { password: 'كلمة المرور', provider: 'تسجيل الدخول الموحّد', none: 'تمت إزالة الحساب', application: 'تطبيق', guest: 'ضيف' },
+    signIn: {
+      password: 'كلمة المرور',
+      provider: 'تسجيل الدخول الموحّد',
+      none: 'تمت إزالة الحساب',
+      application: 'تطبيق',
+      guest: 'ضيف',
+    },
     actions: (name) => `إجراءات بشأن ${isolate(name)}`,
     cancel: 'إلغاء',
     role: {

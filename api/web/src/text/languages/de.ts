@@ -2795,7 +2795,13 @@ export const portal: PortalTexts = {
     you: 'Sie',
     unverified: 'Name nicht bestätigt',
     linked: 'Verknüpft',
-    signIn: { password: 'Passwort', provider: 'Single Sign-on', none: 'Konto entfernt', application: 'Anwendung', guest: 'Gast' },
+    signIn: {
+      password: 'Passwort',
+      provider: 'Single Sign-on',
+      none: 'Konto entfernt',
+      application: 'Anwendung',
+      guest: 'Gast',
+    },
     actions: (name) => `Aktionen für ${name}`,
     cancel: 'Abbrechen',
     role: {

@@ -2774,7 +2774,8 @@ export const portal: PortalTexts = {
     description: 'Personas con cuenta y personas que han accedido mediante el inicio de sesión único.',
     invitePeople: 'Invitar a personas',
     search: 'Buscar por nombre, correo o rol',
-    searchHint: 'La búsqueda también encuentra visitantes y usuarios de plataformas de aprendizaje y aplicaciones, por nombre o ID.',
+    searchHint:
+      'La búsqueda también encuentra visitantes y usuarios de plataformas de aprendizaje y aplicaciones, por nombre o ID.',
     count: people,
     none: 'Aún no hay usuarios',
     noneHint: 'Las personas aparecen aquí cuando aceptan una invitación o inician sesión por primera vez.',
@@ -2784,7 +2785,13 @@ export const portal: PortalTexts = {
     you: 'Usted',
     unverified: 'Nombre no verificado',
     linked: 'Vinculado',
-    signIn: { password: 'Contraseña', provider: 'Inicio de sesión único', none: 'Cuenta eliminada', application: 'Aplicación', guest: 'Visitante' },
+    signIn: {
+      password: 'Contraseña',
+      provider: 'Inicio de sesión único',
+      none: 'Cuenta eliminada',
+      application: 'Aplicación',
+      guest: 'Visitante',
+    },
     actions: (name) => `Acciones para ${name}`,
     cancel: 'Cancelar',
     role: {

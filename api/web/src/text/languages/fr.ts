@@ -2812,7 +2812,8 @@ export const portal: PortalTexts = {
     description: 'Les personnes qui ont un compte et celles qui se sont connectées par authentification unique.',
     invitePeople: 'Inviter des personnes',
     search: 'Rechercher par nom, e-mail ou rôle',
-    searchHint: 'La recherche trouve aussi les invités et les utilisateurs de plateformes d’apprentissage et d’applications, par nom ou identifiant.',
+    searchHint:
+      'La recherche trouve aussi les invités et les utilisateurs de plateformes d’apprentissage et d’applications, par nom ou identifiant.',
     count: people,
     none: 'Aucun utilisateur pour l’instant',
     noneHint:
@@ -2823,7 +2824,13 @@ export const portal: PortalTexts = {
     you: 'Vous',
     unverified: 'Nom non vérifié',
     linked: 'Associé',
-    signIn: { password: 'Mot de passe', provider: 'Authentification unique', none: 'Compte supprimé', application: 'Application', guest: 'Invité' },
+    signIn: {
+      password: 'Mot de passe',
+      provider: 'Authentification unique',
+      none: 'Compte supprimé',
+      application: 'Application',
+      guest: 'Invité',
+    },
     actions: (name) => `Actions pour ${name}`,
     cancel: 'Annuler',
     role: {
@@ -2880,7 +2887,8 @@ export const portal: PortalTexts = {
         'Les enregistrements protégés pour raisons légales resteront inchangés jusqu’à la levée de la protection.',
       ],
       returns: 'Elle pourra toujours se connecter par authentification unique, et repartira alors de zéro.',
-      linked: 'Tous les utilisateurs associés à celui-ci sont aussi effacés, y compris celui avec lequel la personne continue.',
+      linked:
+        'Tous les utilisateurs associés à celui-ci sont aussi effacés, y compris celui avec lequel la personne continue.',
       understood: 'Je comprends que cette action est irréversible',
       done: (name) => `Les données ${de(name)} ont été effacées.`,
     },

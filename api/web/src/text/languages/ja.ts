@@ -2645,7 +2645,13 @@ export const portal: PortalTexts = {
     you: '自分',
     unverified: '名前は未確認',
     linked: '関連付け済み',
-    signIn: { password: 'パスワード', provider: 'シングルサインオン', none: 'アカウント削除済み', application: 'アプリケーション', guest: 'ゲスト' },
+    signIn: {
+      password: 'パスワード',
+      provider: 'シングルサインオン',
+      none: 'アカウント削除済み',
+      application: 'アプリケーション',
+      guest: 'ゲスト',
+    },
     actions: (name) => `${name}さんに対する操作`,
     cancel: 'キャンセル',
     role: {
@@ -2701,7 +2707,8 @@ export const portal: PortalTexts = {
         '法的保全の対象の録画は、保全が解除されるまで変更されません。',
       ],
       returns: 'シングルサインオンでは引き続きログインでき、その場合は新しいユーザーとして登録されます。',
-      linked: 'このユーザーに関連付けられているすべてのユーザーも消去されます。本人が引き続き使用しているユーザーも含まれます。',
+      linked:
+        'このユーザーに関連付けられているすべてのユーザーも消去されます。本人が引き続き使用しているユーザーも含まれます。',
       understood: '元に戻せないことを理解しました',
       done: (name) => `${name}さんのデータを消去しました。`,
     },

@@ -2754,7 +2754,8 @@ export const portal: PortalTexts = {
     description: 'Pessoas com conta e pessoas que já usaram o login único.',
     invitePeople: 'Convidar pessoas',
     search: 'Pesquisar por nome, e-mail ou função',
-    searchHint: 'A pesquisa também encontra visitantes e usuários de plataformas de aprendizagem e aplicativos, por nome ou ID.',
+    searchHint:
+      'A pesquisa também encontra visitantes e usuários de plataformas de aprendizagem e aplicativos, por nome ou ID.',
     count: people,
     none: 'Ainda não há usuários',
     noneHint: 'As pessoas aparecem aqui quando aceitam um convite ou fazem login pela primeira vez.',
@@ -2764,7 +2765,13 @@ export const portal: PortalTexts = {
     you: 'Você',
     unverified: 'Nome não verificado',
     linked: 'Vinculado',
-    signIn: { password: 'Senha', provider: 'Login único', none: 'Conta removida', application: 'Aplicativo', guest: 'Visitante' },
+    signIn: {
+      password: 'Senha',
+      provider: 'Login único',
+      none: 'Conta removida',
+      application: 'Aplicativo',
+      guest: 'Visitante',
+    },
     actions: (name) => `Ações para ${name}`,
     cancel: 'Cancelar',
     role: {
