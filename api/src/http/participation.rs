@@ -11,7 +11,7 @@ use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use plenary_directory::directory::Written;
 use plenary_directory::model::{Meeting, MeetingId, Participant, Timestamp};
-use plenary_directory::state::{Command, Denial, Periods, Rejection, Standing, State, Viewer};
+use plenary_directory::state::{Command, ContentKind, Denial, Periods, Rejection, Standing, State, Viewer};
 
 use super::access::{check_permission, find_state, guard, is_earlier};
 use super::caller::{Caller, MeetingPath, Requester, SignedInUser, bearer_token, count_request};
@@ -170,7 +170,7 @@ impl ParticipantRequest {
     /// Checks that the caller may perform `action`.
     pub(crate) fn check_in(&self, state: &State, action: Action) -> Result<(), Problem> {
         if action == Action::ManageRecordings {
-            self.check_in(state, Action::ViewRecordings)?;
+            self.check_in(state, ContentKind::Recordings.readers())?;
         }
         let checked = match &self.token {
             ParticipantToken::User(user) => check_permission(state, self.id, user, action),
@@ -251,7 +251,7 @@ impl ParticipantRequest {
         if self.is_admin_of(meeting) {
             return Ok(Watcher::Administrator { account: self.password_revision(state) });
         }
-        self.check_in(state, Action::ViewRecordings)?;
+        self.check_in(state, ContentKind::Recordings.readers())?;
         let is_creator = matches!(&self.token, ParticipantToken::User(user) if user.id == meeting.creator);
         let own = self.participant(state).map(|own| Watcher::Participant(own.id));
         let creator = || self.password_revision(state).map_or(Watcher::Creator, Watcher::CreatorWithAccount);

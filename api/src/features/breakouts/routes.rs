@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use plenary_directory::model::{BreakoutRoom, MeetingId, ParticipantId, RoomId, RoomVisit};
 use plenary_directory::state::{
-    Applied, BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, BreakoutRejection, Command, State,
+    Applied, BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch, BreakoutRejection, Command, ContentKind, State,
 };
 use uuid::Uuid;
 
@@ -231,7 +231,7 @@ async fn export(
     query: Parameters,
 ) -> Result<FileResponse<ApiResponse<BreakoutVisitList>>, Problem> {
     let (format, dialect) = parameters(query, read_format)?;
-    let state = request.check_read(consistency, Action::ManageStoredData).await?;
+    let state = request.check_read(consistency, ContentKind::Stays.readers()).await?;
     let (revision, meeting) = (state.revision(), request.id);
     let write = move || write_visits(state, meeting, format, dialect);
     Ok(format.response("breakout-rooms", revision, streamed::export(&request.app, meeting, write).await?))

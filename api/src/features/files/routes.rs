@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/files`: the files that people share in the chat, and images on whiteboards.
 
 use plenary_directory::model::{File, FileId};
-use plenary_directory::state::{Command, ContentKind, FileCommand, FileRejection};
+use plenary_directory::state::{Command, ContentKind, FileCommand, FileRejection, Readable};
 
 pub(crate) use super::media_types::image_type;
 use super::view::{FileList, SharedFile};
@@ -68,12 +68,13 @@ async fn list(
     let state = request.check_read(consistency, ContentKind::Files.readers()).await?;
     let settings = &request.app.settings;
     let viewer = request.viewer(&state);
+    let is_visible = File::filter(&state, &viewer);
     // A file can be uploaded before an occurrence and sent during it.
     let sent_at = |file: &File| Some(state.message_at(file.meeting, file.message?)?.sent_at);
     let is_in_time = |file: &File| time.contains(sent_at(file).unwrap_or(file.uploaded_at));
     let later = state
         .files_after(request.id, page.after().copied())
-        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && viewer.sees(&state, *file));
+        .filter(|file| file.whiteboard.is_none() && is_in_time(file) && is_visible(file));
     let (files, next) = page.take_from(later, |file| file.info.id);
     let free = state.free_storage(request.id, settings.storage_quota);
     let data = FileList {

@@ -13,7 +13,14 @@ use crate::features::{breakouts, captions, chat, files, polls, questions, record
 use crate::http::personal_data::{Exported, Subject};
 
 /// Finds a person's entries of one list in one meeting.
-pub(super) type Entries = fn(&Subject<'_>) -> Vec<Value>;
+pub(super) type Entries = for<'a> fn(&'a Subject<'a>) -> Box<dyn Iterator<Item = Value> + 'a>;
+
+fn as_json<'a, T: Serialize + 'a, I: IntoIterator<Item = T> + 'a>(
+    subject: &'a Subject<'a>,
+    entries: impl FnOnce(&'a Subject<'a>) -> I,
+) -> Box<dyn Iterator<Item = Value> + 'a> {
+    Box::new(entries(subject).into_iter().map(|entry| json!(entry)))
+}
 
 macro_rules! exported_content {
     ($($kind:ident { $($(#[$doc:meta])* $list:ident: $type:ty = $entries:expr,)* })+) => {
@@ -24,10 +31,7 @@ macro_rules! exported_content {
         /// The names and entries of the lists of a kind.
         pub(super) const fn lists_of(kind: ContentKind) -> &'static [(&'static str, Entries)] {
             match kind {
-                $(ContentKind::$kind => &[$((stringify!($list), |subject| {
-                    let entries: fn(&Subject<'_>) -> Vec<$type> = $entries;
-                    entries(subject).into_iter().map(|entry| json!(entry)).collect()
-                })),*],)+
+                $(ContentKind::$kind => &[$((stringify!($list), |subject| as_json::<$type, _>(subject, $entries))),*],)+
             }
         }
     };
@@ -36,7 +40,7 @@ macro_rules! exported_content {
 exported_content! {
     Stays {
         breakout_rooms: breakouts::personal_data::ExportedVisit = breakouts::personal_data::visits,
-        participations: Participation = |who| who.record().map(|one| Participation::new(who.state, one)).into_iter().collect(),
+        participations: Participation = |who| who.record().map(|one| Participation::new(who.state, one)),
     }
     Polls {
         /// The person's votes, except in anonymous polls.
@@ -54,11 +58,11 @@ exported_content! {
     Consents { consents: recordings::personal_data::ExportedConsent = recordings::personal_data::consents, }
     Attendance {
         /// The person's times and activity in each occurrence that has ended.
-        attendance: ExportedAttendance = |who| who.record().into_iter().flat_map(|one| ExportedAttendance::all(who.state, one)).collect(),
+        attendance: ExportedAttendance = |who| who.record().into_iter().flat_map(|one| ExportedAttendance::all(who.state, one)),
     }
     Quality {
         /// The measurements of the person's connections.
-        quality: ExportedQuality = |who| ExportedQuality::new(who.state, who.meeting, who.id).into_iter().collect(),
+        quality: ExportedQuality = |who| ExportedQuality::new(who.state, who.meeting, who.id),
     }
     Questions {
         /// The questions that the person asked or answered.

@@ -12,7 +12,7 @@ use plenary_directory::model::{
 };
 use plenary_directory::state::{ContentKind, Need, PersonIdentity, State};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
 use super::content::{Entries, lists_of};
@@ -124,13 +124,12 @@ impl Export {
         let (app, state) = (self.app.clone(), Arc::clone(&self.state));
         let in_memory = move || {
             let identity = state.whole_identity_of(&tenant, &user);
-            let mut meetings = state.meetings_naming_person(&identity);
-            meetings.extend(state.participants_of(&identity).map(|one| one.meeting));
+            let meetings = state.meetings_naming_person(&identity);
             let records = state.participants_of(&identity).map(|one| (one.meeting, one.id));
             let resident = records.filter(|(meeting, _)| !has_archives(&state, *meeting));
             let found: Found =
                 resident.flat_map(|(meeting, id)| lists().map(move |(name, _)| (name, meeting, id))).collect();
-            let series = meetings.iter().copied().filter(|id| has_archives(&state, *id));
+            let series = state.participants_of(&identity).map(|one| one.meeting).filter(|id| has_archives(&state, *id));
             let archives: BTreeSet<MeetingId> = state.archives_of(&identity).chain(series).collect();
             (identity, found, meetings, archives)
         };
@@ -145,8 +144,7 @@ impl Export {
             (self, identity, found) = app.exports.run_for(owner.to_owned(), search).await?;
         }
         let finish = move || {
-            let resident = meetings.into_iter().filter(|id| !has_archives(&self.state, *id));
-            found.extend(resident.flat_map(|meeting| self.lists_with_entries(meeting, UNJOINED)));
+            found.extend(meetings.into_iter().flat_map(|meeting| self.lists_with_entries(meeting, UNJOINED)));
             self.with_items(&identity, &found)
         };
         Ok(app.exports.run_for(owner.to_owned(), finish).await?)
@@ -165,13 +163,10 @@ impl Export {
     }
 
     fn lists_with_entries(&self, meeting: MeetingId, id: ParticipantId) -> Found {
-        let filled = lists().filter(|(_, entries)| !self.entries(*entries, meeting, id).is_empty());
+        let (state, is_own) = (self.state_for(meeting), self.recipient == Recipient::ThePerson);
+        let subject = Subject { state: &state, meeting, id, users: &self.ids, is_own };
+        let filled = lists().filter(|(_, entries)| entries(&subject).next().is_some());
         filled.map(|(name, _)| (name, meeting, id)).collect()
-    }
-
-    fn entries(&self, entries: Entries, meeting: MeetingId, id: ParticipantId) -> Vec<Value> {
-        let is_own = self.recipient == Recipient::ThePerson;
-        entries(&Subject { state: &self.state_for(meeting), meeting, id, users: &self.ids, is_own })
     }
 
     fn with_items(mut self, identity: &PersonIdentity, found: &Found) -> Self {
@@ -253,8 +248,11 @@ impl Export {
             Item::Key(id) => self.write_value(state.key(*id).map(ApiKeyView::new)),
             Item::Mail(id) => self.write_value(state.mail(*id).map(EmailView::new)),
             Item::Meeting(id) => self.write_value(state.listed_meeting(*id).as_deref().map(MeetingView::new)),
-            Item::Of(entries, meeting, id) => {
-                self.entries(*entries, *meeting, *id).into_iter().for_each(|entry| self.write_value(Some(entry)));
+            &Item::Of(entries, meeting, id) => {
+                let (state, users) = (self.state_for(meeting), self.ids.clone());
+                let is_own = self.recipient == Recipient::ThePerson;
+                let subject = Subject { state: &state, meeting, id, users: &users, is_own };
+                entries(&subject).for_each(|entry| self.write_value(Some(entry)));
             }
         }
     }

@@ -1,7 +1,7 @@
 //! `/api/meeting/:meeting_id/quality`: the quality of all participants, and the history of one.
 
 use plenary_directory::model::ParticipantId;
-use plenary_directory::state::{Rejection, State};
+use plenary_directory::state::{ContentKind, Rejection, State};
 
 use super::history::{MeetingQuality, Selection};
 use super::view::{QualityHistory, QualitySummary};
@@ -64,7 +64,7 @@ fn read_list(fields: &mut Fields<'_>) -> (Selection, Page<ParticipantId>) {
 /// problems and the measurements reveal no content.
 fn check_all(request: &ParticipantRequest, state: &State) -> Result<(), Problem> {
     let is_admin = state.meeting(request.id).is_some_and(|meeting| request.is_admin_of(meeting));
-    if is_admin { Ok(()) } else { request.check_in(state, Action::ViewAnalytics) }
+    if is_admin { Ok(()) } else { request.check_in(state, ContentKind::Quality.readers()) }
 }
 
 /// `GET …/quality`.

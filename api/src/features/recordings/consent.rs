@@ -1,7 +1,7 @@
 //! Consent to being recorded.
 
 use plenary_directory::model::{ConsentAnswer, ConsentSource, MeetingId, ParticipantId, RecordingId};
-use plenary_directory::state::{Command, ConsentCommand, State};
+use plenary_directory::state::{Command, ConsentCommand, ContentKind, State};
 
 use super::routes::{check_manager, find, read_choice};
 use super::shares::AudienceName;
@@ -80,7 +80,7 @@ pub(crate) async fn list(request: ParticipantRequest, query: Parameters) -> Resu
     if let Some(recording) = recording {
         return list_proofs(&request, recording, &page).await;
     }
-    let state = request.check(Action::Record).await?;
+    let state = request.check(ContentKind::Consents.readers()).await?;
     let people = state.participants_after(request.id, page.after().copied());
     let answers = people.filter_map(|one| {
         let consent = state.last_consent(request.id, one.id);

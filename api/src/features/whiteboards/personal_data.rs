@@ -16,11 +16,13 @@ pub(crate) struct ExportedDrawing {
     element: Map<String, Value>,
 }
 
-pub(crate) fn drawings(subject @ &Subject { state, meeting, id, .. }: &Subject<'_>) -> Vec<ExportedDrawing> {
-    let drawings_on = |whiteboard_id| {
+pub(crate) fn drawings<'a>(
+    subject @ &Subject { state, meeting, id, .. }: &'a Subject<'a>,
+) -> impl Iterator<Item = ExportedDrawing> {
+    let drawings_on = move |whiteboard_id| {
         let theirs = state.elements(whiteboard_id).filter(move |(_, one)| one.is_by(id));
         let elements = theirs.filter_map(|(id, one)| serde_json::from_str(&Element::from_stored(id, one)?.json?).ok());
         elements.map(move |element| ExportedDrawing { meeting_id: meeting, whiteboard_id, element })
     };
-    subject.record().iter().flat_map(|_| state.whiteboards(meeting)).flat_map(|one| drawings_on(one.id)).collect()
+    subject.record().into_iter().flat_map(move |_| state.whiteboards(meeting)).flat_map(move |one| drawings_on(one.id))
 }

@@ -16,9 +16,11 @@ pub(super) fn may_receive(app: &App, meeting: MeetingId, me: ParticipantId, even
     let sees = |state: &State, message: &Message| {
         // Viewers have no record of their arrival, but must still take a deleted message off their screens.
         let is_retraction = message.deleted_by.is_some() && state.participant(meeting, me).is_none();
-        Viewer::in_call(state, meeting, me, |one| {
-            is_retraction && one.periods.contain(message.sent_at) || one.sees(state, message)
-        })
+        // The first check spares all other sessions the search for their periods.
+        state.may_read_message(meeting, Some(me), message)
+            && Viewer::in_call(state, meeting, me, |one| {
+                is_retraction && one.periods.contain(message.sent_at) || one.sees(state, message)
+            })
     };
     if let EventKind::MessageChanged { message, .. } = event {
         sees(&app.directory().read_local(), message)

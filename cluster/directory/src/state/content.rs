@@ -28,10 +28,10 @@ use crate::model::{MeetingId, Participant, ParticipantId, Permission};
 /// The name that replaces an erased person's name.
 pub(crate) const ANONYMOUS: &str = "Somebody";
 
-/// The life cycle of a kind of content. No field has a default, so that no kind leaves a question open. Its export is
+/// The life cycle of a kind of content. Each field must be given, so that no kind leaves a question open. Its export is
 /// declared in the API, which has the JSON types.
 pub(crate) struct Declaration {
-    /// Its tables, and whom their rows name. All rows count towards the quotas of their meeting.
+    /// Its tables, and whom their rows name. The rows that are deleted with their meeting count towards its quotas.
     pub(crate) tables: tables::Tables,
     pub(crate) audience: Audience,
     /// The permission without which an attendee can't add it; see [`State::check_may_add`].
@@ -73,7 +73,9 @@ pub(crate) struct Erasure {
     pub(crate) author: fn(&mut State, MeetingId, &PersonIdentity),
     /// Deletes the rows that can't outlast a participant record, when that is deleted for any reason.
     pub(crate) record: fn(&mut State, &Participant),
-    /// Whether a webhook delivery reports an entry of this kind that is an erased person's, or is gone.
+    /// Whether a hold has kept an entry of a participant who never joined. Their anonymous record then remains too.
+    pub(crate) is_kept: fn(&State, &Participant) -> bool,
+    /// Whether the entry in a webhook delivery may be an erased person's. The receiver's response is then deleted.
     pub(crate) is_reported: fn(&State, MeetingId, &Delivery) -> bool,
 }
 
@@ -83,7 +85,8 @@ impl Erasure {
         unlink: |_, _| (),
         author: |_, _, _| (),
         record: |_, _| (),
-        is_reported: |_, _, _| false,
+        is_kept: |_, _| false,
+        is_reported: |_, _, _| true,
     };
 }
 

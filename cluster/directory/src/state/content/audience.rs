@@ -1,4 +1,5 @@
-//! Who may read content. REST, notifications and the files of recordings all ask [`Viewer::sees`].
+//! Who may read content. REST, the files of recordings, and notifications about existing entries ask
+//! [`Viewer::sees`]. A new message or caption goes to those of its readers who are connected.
 
 use crate::model::{MeetingId, Participant, ParticipantId, Timestamp};
 use crate::state::{Action, Periods, State};

@@ -30,18 +30,26 @@ pub(crate) struct Inventory {
     pub(crate) oldest: Timestamp,
     /// What deletes the entries that have expired.
     pub(crate) removals: Vec<Removal>,
+    late_removals: Vec<Removal>,
     /// For each participant, the latest end of anything that refers to them.
     pub(crate) needed: BTreeMap<ParticipantId, Timestamp>,
 }
 
 impl Inventory {
     pub(crate) fn of(state: &State, ends: &Ends) -> Self {
-        let mut all = Self { before: ends.before, oldest: NEVER, removals: Vec::new(), needed: BTreeMap::new() };
+        let mut all = Self {
+            before: ends.before,
+            oldest: NEVER,
+            removals: Vec::new(),
+            late_removals: Vec::new(),
+            needed: BTreeMap::new(),
+        };
         for kind in super::declarations().rev() {
             if let Expiry::WithOccurrence(list) = kind.expiry {
                 list(state, ends, &mut all);
             }
         }
+        all.removals.append(&mut all.late_removals);
         all
     }
 
@@ -57,6 +65,18 @@ impl Inventory {
             self.removals.push(Box::new(remove));
         }
         self.need(end, people);
+    }
+
+    /// Like [`Self::add`], but the entry is deleted after those of other kinds.
+    pub(crate) fn add_late(
+        &mut self,
+        end: Timestamp,
+        people: impl IntoIterator<Item = ParticipantId>,
+        remove: impl FnOnce(&mut State, &Ends) + 'static,
+    ) {
+        let earlier = self.removals.len();
+        self.add(end, people, remove);
+        self.late_removals.extend(self.removals.drain(earlier..));
     }
 
     /// Keeps the records of these people until `end`.

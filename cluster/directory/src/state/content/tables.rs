@@ -16,7 +16,7 @@ pub(crate) struct Tables {
     /// Lists the uncounted changes of parents.
     pub(crate) parents: fn(&State, &mut Vec<ChangedParent>),
     /// Lists the uncounted changes of references to participants.
-    pub(crate) references: fn(&State, &mut Vec<Reference>),
+    pub(crate) references: fn(&State, &mut dyn FnMut(Reference)),
     /// Whether all rows belong to an existing meeting or parent.
     pub(crate) have_owners: fn(&State) -> bool,
 }
@@ -129,11 +129,11 @@ macro_rules! tables {
 pub(crate) use tables;
 
 impl<K: OwnedKey + SortKey + Clone + Send + Sync + 'static, V: Clone + Send + Sync + 'static> Table<K, V> {
-    pub(crate) fn list_references(&self, all: &mut Vec<Reference>, names: fn(&K, &V) -> Vec<ParticipantId>) {
+    pub(crate) fn list_references(&self, all: &mut dyn FnMut(Reference), names: fn(&K, &V) -> Vec<ParticipantId>) {
         for (key, before, now) in self.uncounted() {
             for (value, change) in [(before, -1), (now, 1)] {
                 let named = value.map(|value| names(key, value)).unwrap_or_default();
-                all.extend(named.into_iter().map(|who| (key.owner(), who, change)));
+                named.into_iter().for_each(|who| all((key.owner(), who, change)));
             }
         }
     }

@@ -233,6 +233,15 @@ fn series() -> BTreeSet<&'static str> {
     assert_eq!(one.log.state.expired_occurrences(MUCH_LATER).count(), 1);
     one.restore();
     one.run(Command::ExpireOccurrences { meeting, before: MUCH_LATER });
+    let events = one.log.state.outbox.prefixed(&one.log.index, None);
+    let deleted =
+        events.filter_map(
+            |(_, event)| {
+                if let EventKind::NewObjectDeleted { file, .. } = event.kind { Some(file) } else { None }
+            },
+        );
+    let after_chat = deleted.skip_while(|file| *file != files::file(9)).skip(1);
+    assert_eq!(after_chat.count(), 1, "as in earlier releases, the slide is deleted last");
     one.assert_empty(&tables_of(|expiry| matches!(expiry, Expiry::WithOccurrence(_))));
     let people: Vec<_> = one.log.state.participants(MEETING).map(|who| who.id).collect();
     assert_eq!(people, [person(1), person(20)], "the creator and the invited stay");

@@ -38,6 +38,9 @@ pub(crate) const CONTENT: Declaration = Declaration {
         // People can upload files before they join.
         participant: |state, one| state.delete_files_without_message_of(one.meeting, one.id),
         record: State::delete_orphaned_files,
+        is_kept: |state, one| {
+            state.files(one.meeting).any(|file| file.participant == one.id && state.is_file_held(file))
+        },
         is_reported: |state, meeting, delivery| {
             let EventContent::File(id) = delivery.content else { return false };
             state.file(meeting, id).is_none_or(|one| state.is_erased(meeting, one.participant))

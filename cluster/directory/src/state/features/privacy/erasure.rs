@@ -240,8 +240,8 @@ impl State {
         let (meeting, id) = (record.meeting, record.id);
         let blocked_as = if self.index.blocked.contains(&(meeting, id)) { pseudonyms.to_vec() } else { Vec::new() };
         declarations().for_each(|kind| (kind.erasure.participant)(self, record));
-        let has_held_files = self.files(meeting).any(|file| file.participant == id && self.is_file_held(file));
-        if record.joined_at.is_none() && blocked_as.is_empty() && !has_held_files {
+        let is_needed = || declarations().any(|kind| (kind.erasure.is_kept)(self, record));
+        if record.joined_at.is_none() && blocked_as.is_empty() && !is_needed() {
             self.remove_participant(meeting, id);
             return;
         }

@@ -98,13 +98,13 @@ impl Ledger {
 
     /// How the number of references to each participant has changed.
     fn changed_references(&self, state: &State) -> BTreeMap<Who, i64> {
-        let (mut references, mut changes) = (Vec::new(), BTreeMap::new());
-        declarations().for_each(|kind| (kind.tables.references)(state, &mut references));
-        for (owner, who, change) in references {
+        let mut changes = BTreeMap::new();
+        let mut count = |(owner, who, change)| {
             if let Some(meeting) = self.meeting_of(owner) {
                 *changes.entry((meeting, who)).or_default() += change;
             }
-        }
+        };
+        declarations().for_each(|kind| (kind.tables.references)(state, &mut count));
         changes
     }
 }

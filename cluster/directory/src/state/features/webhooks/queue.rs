@@ -12,7 +12,7 @@ use uuid::{Builder, Uuid};
 use super::{Delivery, DeliveryStatus, EventContent, ReplaySelection, Webhook, WebhookEvent};
 use crate::model::{DeliveryId, MeetingId, TenantId, Timestamp, WebhookId};
 use crate::record::measure;
-use crate::state::content::{ANONYMOUS, declarations};
+use crate::state::content::ANONYMOUS;
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::index::Index;
 use crate::state::{Applied, Rejection, State, WebhookRejection};
@@ -283,7 +283,7 @@ impl State {
         if let EventContent::Participant(one) = &delivery.content {
             return one.name == ANONYMOUS && self.is_erased(meeting, one.id);
         }
-        declarations().any(|kind| (kind.erasure.is_reported)(self, meeting, delivery))
+        delivery.content.kind().is_some_and(|kind| (kind.declaration().erasure.is_reported)(self, meeting, delivery))
     }
 }
 

@@ -12,6 +12,7 @@ use crate::model::{
     DeliveryId, FileId, Meeting, MeetingId, Participant, PollId, QuestionId, RecordingId, TenantId, Timestamp, UserId,
     WebhookId, WebhookProblem,
 };
+use crate::state::ContentKind;
 
 /// After this many consecutive failures, a receiver counts as failing: deliveries pause for a while, and then resume
 /// with a single event.
@@ -184,6 +185,19 @@ pub enum EventContent {
         stream: crate::state::StreamId,
         failure: Option<Arc<crate::state::TargetFailure>>,
     },
+}
+
+impl EventContent {
+    /// The kind of content whose text the payload repeats.
+    pub(super) const fn kind(&self) -> Option<ContentKind> {
+        match self {
+            Self::Message(_) => Some(ContentKind::Chat),
+            Self::File(_) => Some(ContentKind::Files),
+            Self::Poll(_) => Some(ContentKind::Polls),
+            Self::Question(_) => Some(ContentKind::Questions),
+            Self::Webhook | Self::Meeting(_) | Self::Participant(_) | Self::Recording(_) | Self::Stream { .. } => None,
+        }
+    }
 }
 
 struct_layout!(Webhook {

@@ -107,7 +107,8 @@ fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
             // Its end depends on the archived drawings, so it was counted when they were sealed.
             inventory.need(end, people);
         } else {
-            inventory.add(end, people, move |state, _| state.remove_whiteboard(meeting, id));
+            // Since cluster version 3, the events about its images follow those about the chat's files.
+            inventory.add_late(end, people, move |state, _| state.remove_whiteboard(meeting, id));
         }
     }
 }
