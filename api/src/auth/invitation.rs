@@ -112,10 +112,13 @@ fn signed_secret(key: &hmac::Key, invitation: InvitationId) -> String {
 
 #[cfg(test)]
 mod tests {
+    use plenary_directory::state::State;
+
     use super::*;
+    use crate::auth::credential::{Credential, End};
 
     #[test]
-    fn an_invitation_accepts_only_its_secret() {
+    fn an_invitation_accepts_only_its_secret_until_it_expires() {
         let now = Timestamp::from_millis(5_000);
         let new = || invite("campus".parse().unwrap(), None, None, invited_until(now)).unwrap();
         let ((invitation, path), (_, other)) = (new(), new());
@@ -140,6 +143,10 @@ mod tests {
         }
         assert!(!accepts(&other) && !accepts(&foreign.invitation_path(invitation.id)));
         assert_eq!(parse("nonsense"), None);
+        let state = State::default();
+        let has_expired =
+            |now| Credential::AccountInvitation(&invitation).ends(&state, now).any(|end| end == End::Expiry);
+        assert_eq!([now, invitation.expires_at].map(has_expired), [false, true]);
     }
 
     #[test]

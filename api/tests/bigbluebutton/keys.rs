@@ -86,7 +86,10 @@ async fn a_user_id_skips_the_waiting_room_unless_it_is_a_visitors_or_the_adminis
     lms.choose_policy("school").await;
     lms.create("").await;
     let waits = async |lms: &Platform, who: &str| {
-        lms.participant(&lms.arrive(&format!("fullName=Kim&{who}")).await).status == ParticipantStatus::Waiting
+        let record = lms.participant(&lms.arrive(&format!("fullName=Kim&{who}")).await);
+        assert_eq!(record.is_unverified(), record.status == ParticipantStatus::Waiting, "{who}");
+        assert_eq!(record.user.as_ref().unwrap().is_throwaway(), who.contains("gl-guest-"), "{who}");
+        record.status == ParticipantStatus::Waiting
     };
     assert!(!waits(&lms, "role=VIEWER&userID=gl-1").await);
     assert!(waits(&lms, "role=VIEWER&userID=gl-guest-2").await);

@@ -217,6 +217,7 @@ async fn a_quota_limits_unused_links_but_keeps_nobody_out_who_has_one() {
     assert_eq!(app.try_link(&app.key, "late", "attendee").await.code(), "QUOTA_REACHED");
     app.enter("0", "attendee").await;
     app.link("late", "attendee").await;
+    app.link("teacher", "host").await;
 }
 
 #[tokio::test]

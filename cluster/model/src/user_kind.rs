@@ -37,6 +37,9 @@ impl UserId {
     /// Begins the random identity of an application's user for whom it has sent none.
     pub const ANONYMOUS_IDENTITY: &str = "anonymous-";
 
+    /// Begins the random ids that Greenlight sends since version 3.4 for visitors who have only typed a name.
+    pub const GREENLIGHT_VISITOR: &str = "gl-guest-";
+
     #[must_use]
     pub fn kind(&self) -> UserKind<'_> {
         let id = self.as_str();
@@ -63,9 +66,9 @@ impl UserId {
     pub fn is_throwaway(&self) -> bool {
         match self.kind() {
             UserKind::Guest => true,
-            UserKind::IntegrationUser => {
-                self.integration_identity().is_some_and(|identity| identity.starts_with(Self::ANONYMOUS_IDENTITY))
-            }
+            UserKind::IntegrationUser => self.integration_identity().is_some_and(|identity| {
+                [Self::ANONYMOUS_IDENTITY, Self::GREENLIGHT_VISITOR].iter().any(|prefix| identity.starts_with(prefix))
+            }),
             UserKind::Account
             | UserKind::Address(_)
             | UserKind::ApplicationUser(_)

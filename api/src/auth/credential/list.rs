@@ -125,7 +125,7 @@ credentials! {
         Removal => grant.predates_removal_of(record),
         Disabling => !is_in_call(record) && state.has_participant_lost_access(record),
         PasswordChange => !is_in_call(record) && grant.has_lost_account(state, record),
-        KeyRevocation => record.status == ParticipantStatus::Left && grant.has_lost_key(state, now),
+        KeyRevocation => !is_in_call(record) && grant.has_lost_key(state, now),
     }
 
     /// The room token of a second device, an encoder or a player, which must also pass as a `RoomToken`.

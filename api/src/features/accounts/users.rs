@@ -121,7 +121,9 @@ pub(crate) async fn list(
         let matching =
             users_of(&state, &tenant).chain(unlisted).filter(|one| wanted.is_empty() || one.matches(&text, &wanted));
         let mut users: Vec<TenantUser> = matching.collect();
-        users.sort_by_cached_key(|one| (folded(&one.name), one.user_id.clone()));
+        // The organisation's own users come first, so that a picker finds them on the first page.
+        let is_outsider = |one: &TenantUser| matches!(one.sign_in, SignInMethod::Application | SignInMethod::Guest);
+        users.sort_by_cached_key(|one| (is_outsider(one), folded(&one.name), one.user_id.clone()));
         // The cursor is the number of users on the previous pages.
         let (total, skipped) = (users.len(), page.after().copied().unwrap_or(0));
         let (users, next) = page.take_from((1..).zip(users).skip(skipped), |(place, _)| *place);

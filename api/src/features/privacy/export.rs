@@ -8,7 +8,7 @@ use axum::body::{Body, Bytes};
 use futures_util::stream::try_unfold;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
-    InvitationId, KeyId, MailId, MeetingId, Participant, ParticipantId, SubjectId, TenantId, UserId,
+    InvitationId, KeyId, MailId, MeetingId, Participant, ParticipantId, SubjectId, TenantId, UserId, UserKind,
 };
 use plenary_directory::state::{ContentKind, Need, PersonIdentity, State};
 use serde::Serialize;
@@ -63,7 +63,7 @@ pub(crate) enum Recipient {
 /// An export in progress.
 struct Export {
     app: App,
-    /// All user ids of the person.
+    /// All user ids of the person, the current one first.
     ids: Vec<UserId>,
     recipient: Recipient,
     /// One snapshot of the state, so that all chunks about resident meetings come from the same revision.
@@ -163,10 +163,17 @@ impl Export {
     }
 
     fn lists_with_entries(&self, meeting: MeetingId, id: ParticipantId) -> Found {
-        let (state, is_own) = (self.state_for(meeting), self.recipient == Recipient::ThePerson);
-        let subject = Subject { state: &state, meeting, id, users: &self.ids, is_own };
+        let state = self.state_for(meeting);
+        let subject = self.subject(&state, meeting, id, &self.ids);
         let filled = lists().filter(|(_, entries)| entries(&subject).next().is_some());
         filled.map(|(name, _)| (name, meeting, id)).collect()
+    }
+
+    fn subject<'a>(&self, state: &'a State, meeting: MeetingId, id: ParticipantId, users: &'a [UserId]) -> Subject<'a> {
+        // An identity provider may have given a former id to somebody else, whose private messages these would be.
+        let user = state.participant(meeting, id).and_then(Participant::account);
+        let is_reusable = user.is_some_and(|user| user.kind() == UserKind::External && users.first() != Some(user));
+        Subject { state, meeting, id, users, is_own: self.recipient == Recipient::ThePerson && !is_reusable }
     }
 
     fn with_items(mut self, identity: &PersonIdentity, found: &Found) -> Self {
@@ -250,8 +257,7 @@ impl Export {
             Item::Meeting(id) => self.write_value(state.listed_meeting(*id).as_deref().map(MeetingView::new)),
             &Item::Of(entries, meeting, id) => {
                 let (state, users) = (self.state_for(meeting), self.ids.clone());
-                let is_own = self.recipient == Recipient::ThePerson;
-                let subject = Subject { state: &state, meeting, id, users: &users, is_own };
+                let subject = self.subject(&state, meeting, id, &users);
                 entries(&subject).for_each(|entry| self.write_value(Some(entry)));
             }
         }

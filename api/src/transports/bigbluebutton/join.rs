@@ -18,9 +18,6 @@ use crate::http::problem::Problem;
 /// Begins the random ids of people for whom the platform has sent none.
 pub(super) const ANONYMOUS: &str = UserId::ANONYMOUS_IDENTITY;
 
-/// Begins the random ids that Greenlight sends since version 3.4 for visitors who have only typed a name.
-const GREENLIGHT_VISITOR: &str = "gl-guest-";
-
 pub(super) async fn join(call: &Call, address: ClientAddress) -> Result<Response, Failure> {
     let (app, Running { meeting, settings, .. }) = (&call.app, Running::find(&call.state, call.meeting()?)?);
     // Nothing else makes a `join` URL expire.
@@ -48,7 +45,7 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     // As in BigBlueButton, an absent `guest` exempts nobody. Canvas's and Greenlight's waiting rooms rely on that.
     let is_exempt = role.can_moderate() || guest == Some(false);
     let is_doubted = call.integration.key.platform.as_ref().is_some_and(Platform::doubts_user_ids);
-    let is_known = user.is_some_and(|id| !id.starts_with(GREENLIGHT_VISITOR)) && !is_doubted;
+    let is_known = user.is_some_and(|id| !id.starts_with(UserId::GREENLIGHT_VISITOR)) && !is_doubted;
     let skips_waiting_room = match settings.guest_policy {
         _ if is_exempt => true,
         // This matters only if the tenant's policy or a host has turned on the waiting room.
@@ -58,7 +55,11 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     };
     let id = user.map_or_else(|| format!("{ANONYMOUS}{}", Uuid::new_v4().simple()), str::to_owned);
     let return_url = call.return_url().or_else(|| settings.return_url.clone());
-    let source = if guest.is_some() && !is_exempt { NameSource::Guest } else { NameSource::Application };
+    let source = match (guest, user) {
+        (Some(_), _) if !is_exempt => NameSource::Guest,
+        (None, Some(_)) if !is_exempt && !is_known => NameSource::Typed,
+        _ => NameSource::Application,
+    };
     Ok(LinkRequest { skips_waiting_room, return_url, ..LinkRequest::new(id, name, source, role) })
 }
 

@@ -160,7 +160,7 @@ async fn what_version_5_suspended_returns_with_the_role() {
 
 #[tokio::test]
 async fn the_upgrade_restores_no_webhook_that_had_another_cause_or_a_replacement() {
-    for cause in ["provider", "disabled", "redirected", "replaced"] {
+    for cause in ["provider", "disabled", "redirected", "replaced", "replaced and lost again"] {
         let ada = Ada::new(5, OPERATOR).await;
         let world = &ada.world;
         let path = format!("webhooks/{}", text(&as_admin(world, "GET", "webhooks", Value::Null).await[0]["id"]));
@@ -174,6 +174,12 @@ async fn the_upgrade_restores_no_webhook_that_had_another_cause_or_a_replacement
                 let (eve, url) = (application_token(PORTAL, "eve", "admin"), json!({"url": "https://eve.example/"}));
                 crate::support::campus::succeed(world, "PATCH", &path, Some(&eve), url).await;
                 as_admin(world, "POST", "users/eve/disable", Value::Null).await;
+            }
+            "replaced and lost again" => {
+                ada.write(PORTAL, "teacher").await;
+                let admin = token(world, OPERATOR, "admin");
+                post(world, &admin, "/api/webhooks", json!({"url": "https://ada.example/"})).await;
+                ada.write(PORTAL, "teacher").await;
             }
             _ => {
                 ada.write(PORTAL, "teacher").await;

@@ -65,12 +65,15 @@ async fn a_program_that_does_not_know_a_right_does_not_take_it_away() {
             assert!(searches(&world, "tutor").await && searches(&world, "janitor").await, "{version}, {origin}");
         }
     }
-    let world = World::new();
-    choose(&world, "school").await;
-    let mut policy = read(&world).await;
-    push(&mut policy["roles"], json!({"role": "tutor", "rights": ["host"]}));
-    as_admin(&world, "PUT", "policy", policy).await;
-    assert_eq!([searches(&world, "tutor").await, searches(&world, "student").await], [true, false]);
+    for version in [5, 6] {
+        let world = World::at_cluster_version(version).await;
+        choose(&world, "school").await;
+        upgrade(&world).await;
+        let mut policy = read(&world).await;
+        push(&mut policy["roles"], json!({"role": "tutor", "rights": ["host"]}));
+        as_admin(&world, "PUT", "policy", policy).await;
+        assert_eq!([searches(&world, "tutor").await, searches(&world, "student").await], [true, false], "{version}");
+    }
 }
 
 #[tokio::test]

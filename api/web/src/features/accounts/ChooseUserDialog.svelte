@@ -7,7 +7,7 @@
   import Picker from '../../portal/administration/Picker.svelte';
   import { portalText } from '../../text/portal';
   import { usersText } from './en-portal';
-  import { isOutsider } from './outsiders';
+  import { isOutsider } from '../../portal/administration/outsiders';
 
   interface Props {
     api: Api;

@@ -13,7 +13,7 @@
   import ChooseUserDialog from './ChooseUserDialog.svelte';
   import { usersText as words } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
-  import { isOutsider } from './outsiders';
+  import { isOutsider } from '../../portal/administration/outsiders';
   import RoleField from './RoleField.svelte';
   import { ADMIN } from './roles';
 

@@ -13,7 +13,7 @@
   import { portalText } from '../../text/portal';
   import Icon from '../../ui/Icon.svelte';
   import { invitationsText, usersText as words } from './en-portal';
-  import { isOutsider } from './outsiders';
+  import { isOutsider } from '../../portal/administration/outsiders';
   import { ADMIN, ownTypes, roleName } from './roles';
   import UserActions from './UserActions.svelte';
 

@@ -3,6 +3,7 @@
   import type { Api, ApiKeyDraft } from '@plenary/client';
 
   import { type Choice, findPeople } from '../../portal/administration/choices';
+  import { isOutsider } from '../../portal/administration/outsiders';
   import Picker from '../../portal/administration/Picker.svelte';
   import ApplicationField from './ApplicationField.svelte';
   import { keysText as words } from './en-portal';
@@ -51,7 +52,7 @@
         placeholder={words.actsAsPlaceholder}
         chosen={user?.name}
         testid="key-user"
-        find={(text) => findPeople(api, text)}
+        find={(text) => findPeople(api, text, (one) => !isOutsider(one))}
         onchoose={(choice) => (user = choice)}
       />{/if}
     <label class="field">

@@ -16,9 +16,9 @@ export function choiceOf({ user_id: id, name, email }: TenantUser): Choice {
   return { id, name: name || (email ?? id), detail: email ?? '' };
 }
 
-export async function findPeople(api: Api, text: string): Promise<Choice[]> {
+export async function findPeople(api: Api, text: string, isOffered?: (user: TenantUser) => boolean): Promise<Choice[]> {
   const { users } = await new Users(api).list(text);
-  return users.slice(0, MAX_CHOICES).map(choiceOf);
+  return (isOffered ? users.filter(isOffered) : users).slice(0, MAX_CHOICES).map(choiceOf);
 }
 
 export async function findMeetings(api: Api, text: string): Promise<Choice[]> {

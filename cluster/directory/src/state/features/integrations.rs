@@ -7,6 +7,7 @@ use crate::model::{
     TenantId, UserId,
 };
 use crate::state::index::lookup::Term;
+use crate::state::records::participants::is_present;
 use crate::state::{Applied, FeatureCommand, Place, Properties, Rejection, State};
 
 /// The first cluster version in which join links count against the quotas.
@@ -94,7 +95,9 @@ impl State {
 
     fn check_new_link(&self, meeting: MeetingId) -> Result<(), Rejection> {
         self.check_new_content(meeting).or_else(|rejection| {
-            let mut unused = self.participants(meeting).filter(|one| one.link.is_some() && one.joined_at.is_none());
+            let mut unused = self
+                .participants(meeting)
+                .filter(|one| one.link.is_some() && one.joined_at.is_none() && !is_present(one));
             let is_refused = self.cluster_version() >= LINK_QUOTA_SINCE && unused.nth(UNUSED_LINKS_FREE - 1).is_some();
             if is_refused { Err(rejection) } else { Ok(()) }
         })
@@ -121,7 +124,10 @@ impl State {
             if self.participant(meeting, new_id).is_some() {
                 return Err(Rejection::AlreadyExists);
             }
-            self.check_new_link(meeting)?;
+            // Without a host, nobody could admit those who wait.
+            if !grant.role.can_moderate() {
+                self.check_new_link(meeting)?;
+            }
             let new = new_participant(meeting, new_id, Some(user), grant.role, self.now);
             self.put_participant(Participant {
                 name,

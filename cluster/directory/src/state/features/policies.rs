@@ -11,7 +11,7 @@ mod retention;
 
 use std::sync::Arc;
 
-use crate::model::{Author, MeetingId, Policy, TenantId, Timestamp};
+use crate::model::{Author, MeetingId, Policy, Preset, TenantId, Timestamp};
 use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// Before this cluster version, a policy is stored in its [compact](Policy::compact) form.
@@ -76,7 +76,8 @@ impl State {
     pub fn policy_to_edit(&self, tenant: &TenantId) -> Option<Policy> {
         let StoredPolicy { policy, is_as_sent, .. } = self.policies.get(tenant)?;
         // The compact form has this flag only if its author has denied a right by leaving it out.
-        Some(if *is_as_sent || policy.lists_account_rights { Policy::clone(policy) } else { policy.with_denials() })
+        let is_own = policy.lists_account_rights && Preset::of(policy).is_none();
+        Some(if *is_as_sent || is_own { Policy::clone(policy) } else { policy.with_denials() })
     }
 
     /// Log index of the last change to a tenant's policy; 0 if it has none.

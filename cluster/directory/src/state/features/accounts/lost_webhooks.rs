@@ -11,12 +11,14 @@ use crate::state::{Command, DisabledBy, FeatureCommand, State, Webhook, WebhookC
 impl State {
     /// Enables those whose makers are administrators now, and returns the makers.
     pub(super) fn restore_webhooks(&mut self, tenant: &TenantId) -> Vec<UserId> {
-        // A receiver whose webhook was replaced would get each event twice.
-        let is_replaced = |old: &Webhook| self.webhooks(tenant).any(|one| one.disabled.is_none() && one.url == old.url);
         let lost = self.webhooks(tenant).filter(|one| one.disabled == Some(DisabledBy::AccountRemoval));
-        let lost = lost.filter(|one| !is_replaced(one)).filter_map(|one| Some((one.id, self.undemoted_maker(one)?)));
+        let lost = lost.filter_map(|one| Some((one.id, one.url.clone(), self.undemoted_maker(one)?)));
         let mut makers = Vec::new();
-        for (webhook, (maker, person)) in lost.collect::<Vec<_>>() {
+        for (webhook, url, (maker, person)) in lost.collect::<Vec<_>>().into_iter().rev() {
+            // A receiver whose webhook was replaced would get each event twice.
+            if self.webhooks(tenant).any(|one| one.disabled.is_none() && one.url == url) {
+                continue;
+            }
             let patch = WebhookPatch { is_enabled: Some(true), ..WebhookPatch::default() };
             let enable = WebhookCommand::Update { tenant: tenant.clone(), webhook, patch };
             if let Ok(applied) = enable.execute(self, None) {

@@ -11,7 +11,7 @@ use crate::state::{
 
 pub(crate) const NO_LIMIT: StorageQuota = StorageQuota { per_meeting: 0, per_tenant: 0 };
 
-fn file(n: u128) -> FileId {
+pub(crate) fn file(n: u128) -> FileId {
     FileId::from_uuid(Uuid::from_u128(n))
 }
 
