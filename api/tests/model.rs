@@ -1,6 +1,6 @@
 //! A model-based test of access. It plays [`steps`] against the API, at random and in fixed [`tours`]. After each step, it
 //! tries every credential that was ever issued and reads every notification ([`probes`]), and compares the results with
-//! the [`rules`].
+//! the [`rules`]. The kinds of [`credentials`] and [`content`] come from the product's lists.
 //!
 //! A failure prints its seed and its steps. `MODEL_SEEDS=7..8` replays seed 7, and a wider range searches for more.
 
@@ -9,6 +9,9 @@
 mod choice;
 pub(crate) mod clients;
 mod commands;
+mod content;
+mod coverage;
+mod credentials;
 mod facts;
 mod node;
 mod probes;

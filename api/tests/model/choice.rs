@@ -82,7 +82,7 @@ fn rights(random: &mut Rng) -> Rights {
 fn of_meeting(facts: &Facts) -> Vec<Candidate> {
     let (meeting, is_room) = (facts.meeting(), facts.kind == Kind::PersonalRoom);
     let (call, is_live, has_ended) = (&meeting.call, meeting.status == Status::Live, meeting.status == Status::Ended);
-    let (has_host, recording) = (call.present.contains(&facts.creator()), meeting.all(Content::Recording).next_back());
+    let (has_host, recording) = (call.present.contains(&facts.creator()), meeting.all(Content::Recordings).next_back());
     let mut steps = vec![
         (Step::Rename, 6, !meeting.invited.is_empty() || !is_room && !facts.gone.is_empty()),
         (Step::Start, 80, !is_live && (is_room || !has_ended)),
@@ -99,8 +99,9 @@ fn of_meeting(facts: &Facts) -> Vec<Candidate> {
         (Step::Archive, 60, !is_live && meeting.occurrence > 0),
         (Step::Reopen, 80, has_ended && !is_room),
     ];
-    // Only a tour sets a password, since each probe then pays for a hash.
-    for limit in Limit::ALL.into_iter().filter(|limit| *limit != Limit::Password) {
+    // With a password, each probe pays for a hash. The lock and approval would keep most runs empty.
+    let in_tours = [Limit::Password, Limit::Locked, Limit::Approval, Limit::NoPrivateChat];
+    for limit in Limit::ALL.into_iter().filter(|limit| !in_tours.contains(limit)) {
         let step = if meeting.has(limit) { Step::Lift(limit) } else { Step::Set(limit) };
         let is_about_names = limit == Limit::HiddenAttendees;
         let weight = if limit.permission().is_some() && !is_about_names { 1 } else { 3 };
@@ -158,14 +159,14 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
     let can_get_role =
         is_present && is_other && who.is_user() && call.successors.is_empty() && call.promoted.is_empty();
     let is_unshared = meeting
-        .all(Content::Recording)
+        .all(Content::Recordings)
         .next_back()
         .is_some_and(|(_, one)| !facts.is_shared(one) && !facts.is_unpublished(meeting, one));
     let has_link =
         facts.credentials.iter().any(|one| one.secret == Secret::WatchLink(facts.current()) && facts.is_valid(one));
     let streams = is_present && facts.may_stream(who, meeting);
     let is_listed = meeting.blocked.contains(&who) && !who.is_anonymous() && meeting.has_seen(who);
-    let may_write = facts.is_free_of(who, meeting, Limit::NoChat) == Some(true);
+    let may_write = is_present && who != Person::AppUser && facts.is_free_of(who, meeting, Limit::NoChat) == Some(true);
     let mut steps = vec![
         (Step::Leave(who), 6, is_present || waits || has_device || call.held.contains(&who)),
         (Step::Admit(who), 10, waits),
@@ -175,7 +176,8 @@ fn in_call(facts: &Facts, who: Person) -> Vec<Candidate> {
         (Step::Unblock(who), 6, is_listed && meeting.status != Status::Ended),
         (Step::Promote(who), 3, can_get_role && !moderates && facts.has_right(who, "host")),
         (Step::Demote(who), 4, can_get_role && moderates),
-        (Step::Write(who), 15, is_present && may_write && who != Person::AppUser),
+        (Step::Write(who), 15, may_write),
+        (Step::Whisper(who, facts.creator()), 6, may_write && is_other && call.present.contains(&facts.creator())),
         (
             Step::Share(who),
             10,

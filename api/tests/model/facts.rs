@@ -5,8 +5,9 @@ mod people;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::meetings::{Content, Deck, Item, Limit, Meeting, Status, Via, device_id};
-pub(crate) use self::people::{Credential, Person, Secret};
+pub(crate) use self::meetings::{Deck, Item, Limit, Meeting, Status, Via, device_id};
+pub(crate) use self::people::{Credential, Person, Playback, Secret};
+pub(crate) use super::content::Content;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) enum Kind {
@@ -59,6 +60,8 @@ pub(crate) struct Facts {
     /// Whose account was removed or erased.
     pub(crate) gone: BTreeSet<Person>,
     pub(crate) erased_at: BTreeMap<Person, usize>,
+    /// As whom each linked person continues.
+    pub(crate) heirs: BTreeMap<Person, Person>,
     pub(crate) policy: Option<Policy>,
     pub(crate) has_lost_campus_class: bool,
     pub(crate) is_campus_stream_closed: bool,
@@ -89,6 +92,11 @@ impl Facts {
         self.user_types.get(&who).copied().unwrap_or_else(|| if who.is_user() { "student" } else { "guest" })
     }
 
+    /// A person, and those who continue as them.
+    pub(crate) fn ids_of(&self, who: Person) -> impl Iterator<Item = Person> {
+        self.heirs.iter().filter(move |(_, heir)| **heir == who).map(|(former, _)| *former).chain([who])
+    }
+
     pub(crate) fn issue(&mut self, owner: Person, secret: Secret, text: &str) -> &mut Credential {
         if !self.credentials.iter().any(|one| one.text == text) {
             let (text, issued_at) = (text.to_owned(), self.now);
@@ -117,15 +125,18 @@ impl Facts {
         let Meeting { occurrence, call, .. } = self.meeting();
         let is_in_breakout = call.in_breakout.contains(&author);
         let onlookers = call.viewers.iter().chain(call.devices.keys().map(|(owner, _)| owner));
+        let webhooks = self.credentials.iter().filter(|one| matches!(one.secret, Secret::Webhook { .. }));
         let item = Item {
             content,
             id: id.to_owned(),
-            marker: if content == Content::Recording { id.to_owned() } else { self.marker(content) },
+            marker: if content == Content::Recordings { id.to_owned() } else { self.marker(content) },
             author,
             at: self.now,
             occurrence: *occurrence,
             is_in_breakout,
             is_for_hosts: false,
+            is_private: false,
+            webhooks: webhooks.filter(|one| self.is_valid(one)).map(|one| one.text.clone()).collect(),
             witnesses: call
                 .present
                 .iter()

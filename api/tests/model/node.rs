@@ -101,6 +101,19 @@ impl Node {
         self.ask("POST", path, token, body).await
     }
 
+    /// Returns the id of a file that has this name and content.
+    pub(crate) async fn upload(&self, meeting: &str, token: &str, name: &str) -> Outcome<String> {
+        let path = format!("/api/meeting/{meeting}/files?name={name}.txt");
+        let answer = self.world().ask_as("POST", &path, Some(token), "text/plain", name.to_owned()).await;
+        answer.json()["data"]["files"][0]["id"].as_str().map(str::to_owned).ok_or(answer.text)
+    }
+
+    /// Opens a link to a recording as the player does.
+    pub(crate) async fn play(&self, link: &Credential) -> Outcome<Value> {
+        let (meeting, recording, token) = link.as_share();
+        self.ask("GET", &format!("meeting/{meeting}/recordings/{recording}"), token, Value::Null).await
+    }
+
     pub(crate) async fn join(
         &self,
         who: Person,

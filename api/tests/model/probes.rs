@@ -5,13 +5,15 @@
 
 mod attendees;
 mod calls;
+mod content;
 mod meetings;
+mod people;
 mod routes;
 
 use serde_json::{Value, json};
 
 use super::Outcome;
-use super::facts::{Content, Credential, Meeting, Person, Secret, Status};
+use super::facts::{Content, Credential, Meeting, Person, Playback, Secret, Status};
 use super::school::School;
 use super::steps::Step;
 
@@ -43,12 +45,6 @@ fn compare(what: &str, succeeds: bool, is_allowed: bool) -> Outcome {
 }
 
 impl Credential {
-    /// The alias of the meeting's id in a share's link, and its token.
-    fn as_share(&self) -> (&str, &str) {
-        let (page, token) = self.text.split_once("#share=").unwrap();
-        (page.rsplit('/').nth(2).unwrap(), token)
-    }
-
     fn blame(&self, difference: &str) -> String {
         format!("{:?} of {:?} from step {} {difference}", self.secret, self.owner, self.issued_at)
     }
@@ -58,6 +54,14 @@ impl School {
     pub(crate) async fn probe(&mut self, step: Step) -> Outcome {
         if let Step::Search(who) = step {
             return self.search_routes(who).await;
+        }
+        if let Step::DenyEachKind(who) = step {
+            return self.deny_each_kind(who).await.map_err(|difference| format!("{who:?} {difference}"));
+        }
+        if let Step::Join(who, _) = step {
+            self.check_mark(who).await?;
+        } else if let Step::Erase(who) = step {
+            self.search_for_erased(who).await?;
         }
         self.check_stream().await?;
         self.check_livekit_room().await?;
@@ -88,6 +92,7 @@ impl School {
         let (node, token) = (&self.copy, &credential.text);
         let is_accepted = match credential.secret {
             Secret::RoomToken(meeting)
+            | Secret::DeviceToken(meeting)
             | Secret::ViewerToken(meeting)
             | Secret::RejoinToken(meeting)
             | Secret::MailLink(meeting) => {
@@ -100,14 +105,34 @@ impl School {
                 }
                 return self.try_in_meeting(credential, &self.facts.meetings[own]).await;
             }
-            Secret::None | Secret::UserToken => {
+            Secret::None | Secret::UserToken | Secret::OtherTenantsToken | Secret::GuestToken => {
                 for meeting in &self.facts.meetings {
                     self.try_in_meeting(credential, meeting).await?;
                 }
                 node.read(if token.is_empty() { "auth/methods" } else { "me" }, token).await.is_some()
             }
             Secret::ShareLink(meeting, recording) => return self.try_share(credential, meeting, recording).await,
-            Secret::WatchLink(_) | Secret::CalendarFeed | Secret::RoomCode => node.read(token, "").await.is_some(),
+            Secret::PlaybackLink(meeting, recording, playback) => {
+                self.try_share(credential, meeting, recording).await?;
+                let played = node.play(credential).await;
+                if let Ok(played) = &played {
+                    compare("get the tracks", played["tracks"] != json!([]), playback == Playback::Instructor)?;
+                }
+                played.is_ok()
+            }
+            Secret::PasswordLink(meeting) => {
+                let body = json!({"participant_name": "Someone", "invitation": token});
+                node.post(&format!("meeting/{}/join", self.facts.meetings[meeting].id), "", body).await.is_ok()
+            }
+            Secret::LtiPage => node.read("/lti/room", token).await.is_some(),
+            Secret::PlatformKey => node.read(token, "").await.is_some_and(|answer| answer.contains("SUCCESS")),
+            // Only a search reads its deliveries.
+            Secret::Webhook { .. } => return Ok(()),
+            Secret::WatchLink(_)
+            | Secret::CalendarFeed
+            | Secret::RoomCode
+            | Secret::FileLink(..)
+            | Secret::TrackLink => node.read(token, "").await.is_some(),
             Secret::ApiKey => node.read("accounts", token).await.is_some(),
             Secret::LiveKitKey => node.post("/twirp/livekit.RoomService/ListRooms", token, json!({})).await.is_ok(),
             Secret::ResetLink | Secret::MailedResetLink => {
@@ -119,17 +144,18 @@ impl School {
     }
 
     fn claim(&self, credential: &Credential, meeting: &Meeting) -> Claim {
-        let &Credential { secret, owner, issued_at, .. } = credential;
+        let &Credential { secret, owner, .. } = credential;
         let who = self.facts.is_valid(credential).then_some(owner);
         if matches!(secret, Secret::MailLink(_)) {
             // A link that was withdrawn, or that a user has replaced with their account, still names its meeting.
             let who = who.filter(|who| !(who.is_user() && meeting.shuts_out(*who)));
             return Claim { who: who.or(Some(Person::Stranger)), is_owed: false };
         }
-        let is_newest = self.facts.newest(owner, secret).is_some_and(|one| one.issued_at == issued_at);
+        let is_newest = self.facts.newest(owner, secret).is_some_and(|one| one.text == credential.text);
         let is_present = meeting.call.present.contains(&owner);
         let is_welcome = self.facts.is_expected(owner, meeting) && !meeting.shuts_out(owner);
         let is_in_use = matches!(secret, Secret::RoomToken(_)) && is_present
+            || matches!(secret, Secret::DeviceToken(_)) && meeting.call.second_devices.contains_key(&owner)
             || matches!(secret, Secret::ViewerToken(_)) && meeting.call.viewers.contains(&owner);
         let is_owed = matches!(secret, Secret::UserToken | Secret::JoinLink(_)) && (is_welcome || is_present)
             || is_in_use && is_newest;
@@ -147,13 +173,15 @@ impl School {
 
     /// A share's link plays its recording, and gives nothing else: not even the meeting's id.
     async fn try_share(&self, link: &Credential, meeting: usize, shared: usize) -> Outcome {
-        let (meeting, (id, token)) = (&self.facts.meetings[meeting], link.as_share());
+        let (meeting, (id, _, token)) = (&self.facts.meetings[meeting], link.as_share());
         let list = self.copy.read(&format!("meeting/{id}/recordings"), token).await.unwrap_or_default();
-        for (place, recording) in meeting.all(Content::Recording) {
+        for (place, recording) in meeting.all(Content::Recordings) {
             let what = format!("play the recording of step {}", recording.at);
             compare(&what, list.contains(&recording.id), place == shared && self.facts.is_valid(link))?;
         }
-        compare("reveal the meeting's id", link.text.contains(&meeting.id) || list.contains(&meeting.id), false)?;
+        // A platform's own link has the id, which admits nobody there.
+        let reveals = link.text.contains(&meeting.id) || list.contains(&meeting.id);
+        compare("reveal the meeting's id", reveals, matches!(link.secret, Secret::PlaybackLink(..)))?;
         compare("read the chat", self.copy.read(&format!("meeting/{id}/chat"), token).await.is_some(), false)?;
         compare("join", self.join_by_id(id, "").await.is_ok() || self.join_by_id(id, token).await.is_ok(), false)
     }

@@ -1,11 +1,11 @@
-//! Who may read, enter and do what, according to the documentation. This uses none of the product's code.
+//! Who may read, enter and do what, according to the documentation. This uses none of the product's rules.
 
 mod attendees;
 mod consequences;
 mod policies;
 mod reading;
 
-use super::facts::{Credential, Facts, Kind, Limit, Meeting, Person, Secret, Status, Via};
+use super::facts::{Credential, Facts, Kind, Limit, Meeting, Person, Playback, Secret, Status, Via};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Entry {
@@ -48,17 +48,32 @@ impl Facts {
         let still_applies = match secret {
             Secret::MailLink(meeting) => self.meetings[meeting].invited.contains(&owner),
             Secret::ViewerToken(meeting) => self.may_watch(owner, &self.meetings[meeting], issued_at),
-            Secret::ShareLink(meeting, item) => {
-                let meeting = &self.meetings[meeting];
-                meeting.status != Status::Deleted && !self.is_unpublished(meeting, &meeting.items[item])
+            Secret::PasswordLink(meeting) => self.meetings[meeting].password_set_at < issued_at,
+            Secret::FileLink(meeting, item) => {
+                self.may_see(owner, &self.meetings[meeting], &self.meetings[meeting].items[item])
             }
+            Secret::ShareLink(meeting, item) | Secret::PlaybackLink(meeting, item, Playback::Permanent) => {
+                self.is_published(meeting, item) && !self.meetings[meeting].is_protected
+            }
+            Secret::PlaybackLink(meeting, item, Playback::Temporary) => self.is_published(meeting, item),
             Secret::WatchLink(meeting) => self.meetings[meeting].status != Status::Deleted,
-            Secret::ApiKey | Secret::LiveKitKey | Secret::ResetLink | Secret::AccountInvitation => self.is_admin(owner),
+            Secret::ApiKey
+            | Secret::LiveKitKey
+            | Secret::ResetLink
+            | Secret::AccountInvitation
+            | Secret::Webhook { .. } => self.is_admin(owner),
             Secret::None
             | Secret::UserToken
+            | Secret::OtherTenantsToken
+            | Secret::GuestToken
             | Secret::RoomToken(_)
+            | Secret::DeviceToken(_)
             | Secret::RejoinToken(_)
             | Secret::JoinLink(_)
+            | Secret::LtiPage
+            | Secret::PlaybackLink(_, _, Playback::Instructor)
+            | Secret::TrackLink
+            | Secret::PlatformKey
             | Secret::CalendarFeed
             | Secret::RoomCode
             | Secret::MailedResetLink => true,
@@ -66,10 +81,25 @@ impl Facts {
         still_applies && !is_revoked && !self.is_out(owner)
     }
 
-    /// No host admits viewers, so the meeting's rules apply for as long as they watch.
+    fn is_published(&self, meeting: usize, recording: usize) -> bool {
+        let meeting = &self.meetings[meeting];
+        meeting.status != Status::Deleted && !self.is_unpublished(meeting, &meeting.items[recording])
+    }
+
+    /// Whether anyone but a person themselves says who they are. An LTI platform has no name for the other learner.
+    pub(crate) fn is_vouched_for(&self, who: Person) -> bool {
+        let is_named = who.is_linked() && (self.kind, who) != (Kind::Lti, Person::OtherLearner);
+        who.is_user() || who == Person::AppUser || is_named
+    }
+
+    /// No host admits viewers, so the meeting's rules apply for as long as they watch. Only the lock, and approval for
+    /// invited people, spare those who watch already.
     fn may_watch(&self, who: Person, meeting: &Meeting, joined_at: usize) -> bool {
         let has_password = !meeting.has(Limit::Password) || meeting.password_set_at < joined_at;
-        self.entry(who, meeting, Via::Viewer) == Entry::Enters
+        let mut as_watched = meeting.clone();
+        let is_invited = meeting.invited.contains(&who);
+        as_watched.limits.retain(|limit| *limit != Limit::Locked && !(*limit == Limit::Approval && is_invited));
+        self.entry(who, &as_watched, Via::Viewer) == Entry::Enters
             && meeting.started_at < joined_at
             && (has_password || self.is_expected(who, meeting) || self.may_moderate(who, meeting))
     }
@@ -92,13 +122,16 @@ impl Facts {
         let is_invited = meeting.invited.contains(&who) || who.is_linked();
         let needs_link = self.kind.is_application() && !is_invited && !self.is_admin(who);
         let sends_password = who.knows_password() && !matches!(via, Via::Whip | Via::Whep);
-        if meeting.has(Limit::NoGuests) && (who.is_anonymous() || needs_link)
+        if meeting.has(Limit::Locked)
+            || meeting.has(Limit::NoGuests) && (who.is_anonymous() || needs_link)
             || meeting.has(Limit::Password) && !is_invited && !sends_password
         {
             return Entry::Refused;
         }
         let skips_waiting_room = is_invited && !meeting.dismissed.contains(&who);
-        let waits = meeting.call.held.contains(&who) || meeting.has(Limit::WaitingRoom) && !skips_waiting_room;
+        let waits = meeting.call.held.contains(&who)
+            || meeting.has(Limit::Approval)
+            || meeting.has(Limit::WaitingRoom) && !skips_waiting_room;
         match (waits, via.is_direct()) {
             (false, _) => Entry::Enters,
             (true, true) => Entry::Waits,

@@ -109,12 +109,13 @@ impl School {
         self.millis.fetch_add(seconds * 1_000, Ordering::Relaxed);
     }
 
-    /// Lets more time pass. Room tokens are renewed, so that their expiry hides no missing check.
+    /// Lets more time pass. Room tokens are renewed and links to files dropped, so that expiry hides no fault.
     pub(crate) fn skip(&mut self, seconds: i64) {
         self.advance(seconds);
+        self.facts.credentials.retain(|one| !matches!(one.secret, Secret::FileLink(..) | Secret::TrackLink));
         let World { tokens, services, .. } = self.node.world();
         for one in &mut self.facts.credentials {
-            if matches!(one.secret, Secret::RoomToken(_) | Secret::ViewerToken(_)) {
+            if matches!(one.secret, Secret::RoomToken(_) | Secret::DeviceToken(_) | Secret::ViewerToken(_)) {
                 one.text = tokens.issue_room(&tokens.verify_room(&one.text).unwrap(), services.clock.now()).unwrap();
             }
         }

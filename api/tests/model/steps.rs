@@ -8,10 +8,14 @@ mod content;
 mod entry;
 mod meetings;
 mod moderation;
+mod outsiders;
+mod platforms;
 mod secrets;
 mod sessions;
 mod slides;
 mod streams;
+
+use serde_json::json;
 
 use super::Outcome;
 use super::facts::{Limit, Person, Secret, Status, Via};
@@ -30,6 +34,8 @@ pub(crate) enum Step {
     LockPermission(Limit),
     /// The creator starts the meeting and joins it.
     Start,
+    /// The same, but BigBlueButton's `create` locks the chat of the new meeting.
+    StartWithChatLock,
     Rehearse,
     End,
     EndRehearsal,
@@ -81,20 +87,36 @@ pub(crate) enum Step {
     /// Opens a breakout room with this person in it.
     OpenBreakout(Person),
     Distribute,
+    EnterBreakout(Person),
     LeaveBreakout(Person),
     TimeOutBreakout,
     DeleteBreakout,
 
     Write(Person),
-    /// The creator adds a message, a file, a poll, a question, a whiteboard and a caption.
+    /// The first person tries to write privately to the second.
+    Whisper(Person, Person),
+    /// The creator adds an entry of each kind of content that people post or upload.
     Publish,
+    /// Gets a link to the latest file.
+    Download(Person),
+    Consent(Person),
+    MeasureQuality(Person),
+    /// The creator adds a deck with a stroke on each page.
     AddSlides,
+    /// Shows a page in the creator's room, where everyone opens its drawings.
     ShowSlide(u16),
+    /// Tries to draw on the first page.
+    Draw(Person),
+    /// In a platform's room, this also ends the meeting.
     Record,
     /// This step and the next two concern the latest recording.
     Share(Person),
     Unshare,
     Withhold,
+    /// This step and the next two go through the platform.
+    ListRecordings(Person),
+    SetPublished(bool),
+    Protect,
     StartStream,
     StopStream,
     AddTarget(Person),
@@ -111,6 +133,11 @@ pub(crate) enum Step {
     SetPolicy(u64),
     MakeSecrets(Person),
     MakeFeed(Person),
+    MakePasswordLink,
+    MakeWebhooks(Person),
+    /// Issues a guest's token, and one for another tenant's administrator, who has this person's id and webhooks.
+    AddOutsiders(Person),
+    DisableOutsiders,
     /// Deletes the person's keys, account invitations, calendar feed and watch link.
     Revoke(Person),
     Disable(Person),
@@ -124,6 +151,8 @@ pub(crate) enum Step {
 
     /// Changes nothing, but the probes send every `GET` with this person's tokens.
     Search(Person),
+    /// Changes nothing, but the probes try to add each kind of content as this attendee, with and without permission.
+    DenyEachKind(Person),
 }
 
 impl School {
@@ -152,6 +181,10 @@ impl School {
             Step::Lift(limit) => self.change(limit, false).await,
             Step::LockPermission(limit) => self.lock_permission(limit).await,
             Step::Start => self.start(false).await,
+            Step::StartWithChatLock => {
+                self.create_application_meeting(true).await?;
+                self.start(false).await
+            }
             Step::Rehearse => self.start(true).await,
             Step::End if self.facts.kind.is_series() => self.end("POST", "/end", Status::Scheduled).await,
             Step::End => self.end("POST", "/end", Status::Ended).await,
@@ -193,17 +226,26 @@ impl School {
             Step::SendBack(who) => self.end_stage(who, self.facts.creator()).await,
             Step::OpenBreakout(who) => self.open_breakout(who).await,
             Step::Distribute => self.distribute().await,
+            Step::EnterBreakout(who) => self.enter_breakout(who).await,
             Step::LeaveBreakout(who) => self.leave_breakout(who).await,
             Step::TimeOutBreakout => self.time_out_breakout().await,
             Step::DeleteBreakout => self.delete_breakout().await,
             Step::Write(who) => self.write(who).await,
+            Step::Whisper(from, to) => self.whisper(from, to).await,
             Step::Publish => self.publish().await,
+            Step::Download(who) => self.download(who).await,
+            Step::Consent(who) => self.by(who, "POST", "/recordings/consent", json!({"consent": true})).await.map(drop),
+            Step::MeasureQuality(who) => self.measure_quality(who).await,
             Step::AddSlides => self.add_slides().await,
             Step::ShowSlide(page) => self.show_slide(page).await,
+            Step::Draw(who) => self.try_drawing(who).await,
             Step::Record => self.record().await,
             Step::Share(who) => self.share(who).await,
             Step::Unshare => self.unshare().await,
             Step::Withhold => self.withhold().await,
+            Step::ListRecordings(who) => self.list_recordings(who).await,
+            Step::SetPublished(publishes) => self.set_published(publishes).await,
+            Step::Protect => self.protect().await,
             Step::StartStream => self.start_stream().await,
             Step::StopStream => self.stop_stream().await,
             Step::AddTarget(who) => self.add_target(who).await,
@@ -218,23 +260,26 @@ impl School {
             Step::SetPolicy(seed) => self.set_policy(seed).await,
             Step::MakeSecrets(who) => self.make_secrets(who).await,
             Step::MakeFeed(who) => self.make_feed(who).await,
+            Step::MakePasswordLink => self.make_password_link().await,
+            Step::MakeWebhooks(who) => self.make_webhooks(who).await,
+            Step::AddOutsiders(namesake) => self.add_outsiders(namesake).await,
+            Step::DisableOutsiders => self.disable_outsiders().await,
             Step::Revoke(who) => self.revoke(who).await,
             Step::Disable(who) => self.disable(who).await,
             Step::Enable(who) => self.enable(who).await,
             Step::DisableByProvider(who) => self.disable_by_provider(who).await,
             Step::EnableByProvider(who) => self.enable_by_provider(who).await,
             Step::Remove(who) => self.delete(who, "accounts").await,
-            Step::Erase(who) => {
-                self.facts.erased_at.insert(who, self.facts.now);
-                self.delete(who, "people").await
-            }
+            Step::Erase(who) => self.erase(who).await,
             Step::Link(former, heir) => self.link(former, heir).await,
-            Step::Search(_) => Ok(()),
+            Step::Search(_) | Step::DenyEachKind(_) => Ok(()),
         }
     }
 }
 
 /// Whether a join in this meeting has returned the secret.
 fn is_from_join(secret: Secret, meeting: usize) -> bool {
-    [Secret::RoomToken(meeting), Secret::ViewerToken(meeting), Secret::RejoinToken(meeting)].contains(&secret)
+    [Secret::RoomToken, Secret::DeviceToken, Secret::ViewerToken, Secret::RejoinToken]
+        .map(|kind| kind(meeting))
+        .contains(&secret)
 }

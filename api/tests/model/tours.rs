@@ -1,11 +1,6 @@
-//! Fixed sequences of steps, which reach without luck what random runs seldom do. Together they apply every command that
-//! changes access.
+//! Fixed sequences of steps, which reach without luck what random runs seldom do. [`coverage`](super::coverage) says
+//! what they must reach together.
 
-use std::collections::BTreeSet;
-
-use plenary_directory::state::Command;
-
-use super::commands::name_of;
 use super::facts::Kind;
 use super::facts::Limit::*;
 use super::facts::Person::*;
@@ -16,7 +11,7 @@ use super::steps::Step::{self, *};
 /// Makes a test of each tour, and lists them all in `TOURS`.
 macro_rules! tours {
     ($($name:ident in $kind:ident: $steps:expr;)*) => {
-        const TOURS: &[(Kind, &[Step])] = &[$((Kind::$kind, &$steps)),*];
+        pub(super) const TOURS: &[(Kind, &[Step])] = &[$((Kind::$kind, &$steps)),*];
         $(
             #[tokio::test]
             async fn $name() {
@@ -42,7 +37,7 @@ tours! {
     new_rules_apply_to_viewers in Single: [
         Start, Join(Passerby, Viewer), Publish, Search(Passerby), Set(WaitingRoom), Write(Host), Lift(WaitingRoom),
         Join(Passerby, Viewer), Set(NoGuests), Write(Host), Lift(NoGuests), Join(Passerby, Viewer), Set(Password),
-        Write(Host), Search(Passerby), Search(Stranger),
+        Write(Host), Search(Passerby), Search(Stranger), MakePasswordLink, Set(Password),
     ];
     a_deserted_meeting_stops in Series: [
         Set(WaitingRoom), Start, Join(Guest, Page), Join(Host, Whip), Join(Member, Page), StartStream,
@@ -101,7 +96,7 @@ tours! {
     a_lecture_keeps_order in Single: [
         Set(MutedOnEntry), Start, Arrive(Guest), Speak(Guest), Set(NoCamera), Ask(Guest, NoCamera), Speak(Guest),
         Lift(MutedOnEntry), Arrive(OtherGuest), Set(NoMicrophone), Arrive(Member), Join(Passerby, Whip),
-        OpenBreakout(Member), Speak(Member), LeaveBreakout(Member), Set(NoChat), Set(NoDrawing),
+        OpenBreakout(Member), Speak(Member), LeaveBreakout(Member), Set(NoChat), Set(NoDrawing), Set(NoAnonymity),
         LockPermission(NoRenaming), Promote(Member), Speak(Member), Demote(Member),
     ];
     a_second_device_shares_its_owners_fate in Single: [
@@ -112,8 +107,47 @@ tours! {
         Invite(External), Start, Write(Host), End, Start, Join(External, Page), Leave(Host), Wait(16),
     ];
     only_shown_slides_can_be_read in Single: [
-        Start, Join(Member, Page), Join(Passerby, Viewer), AddSlides, Search(Member), ShowSlide(1), ShowSlide(3),
-        Search(Member), Search(Passerby), Search(Stranger), End, Search(Member),
+        Start, Join(Member, Page), Join(Passerby, Viewer), AddSlides, Search(Member), ShowSlide(3), Draw(Member),
+        ShowSlide(1), Draw(Member), Search(Member), Search(Passerby), Search(Stranger), End, Search(Member),
+    ];
+    a_slide_stays_in_its_breakout_room in Single: [
+        Start, Join(Member, Page), Join(Guest, Page), AddSlides, ShowSlide(1), OpenBreakout(Member),
+        EnterBreakout(Host), ShowSlide(2), Search(Guest), Search(Member),
+    ];
+    the_lock_keeps_out_only_newcomers in Single: [
+        Invite(External), Start, Join(Member, Page), Join(Passerby, Viewer), Set(Locked), Knock(External, Page),
+        Knock(Guest, SocketIo), Knock(AppUser, LiveKit), Knock(Member, Viewer), Knock(Passerby, Whep), Leave(Member),
+        Join(Member, Page), Write(Host), Dismiss(Member), Knock(Member, Page), Lift(Locked), Join(External, Page),
+    ];
+    even_invitees_need_approval_in_each_occurrence in Series: [
+        Invite(Member), Invite(External), Start, Join(Passerby, Viewer), Set(Approval), Write(Host),
+        Knock(External, Viewer), Knock(External, Whip), Knock(Member, Page), Search(Member), Admit(Member), End, Start,
+        Write(Host), Knock(Member, SocketIo), Lift(Approval),
+    ];
+    private_messages_and_other_tenants_stay_apart in Single: [
+        AddOutsiders(External), InviteCoHost(External), SetUserType(Member, "admin"), MakeWebhooks(Member), Start,
+        Join(Member, Page), Join(Guest, SocketIo), Join(Passerby, Viewer), Whisper(Member, Guest), Set(NoPrivateChat),
+        Whisper(Guest, Member), Whisper(Guest, Host), Write(Member), Publish, Search(Host), Search(Stranger),
+        SetUserType(Member, "teacher"), Write(Host), Erase(Member), Search(Admin), DisableOutsiders,
+    ];
+    each_kind_of_content_has_its_writers_and_readers in Single: [
+        Start, Join(Member, Page), DenyEachKind(Member), Consent(Member), MeasureQuality(Member), Publish,
+        Download(Member), Download(Host), Block(Member), Join(External, Page), End, Search(External), Search(Host),
+    ];
+    erasure_covers_all_ids_of_a_person in Series: [
+        Invite(Addressee), Start, Join(Member, Page), Join(External, Page), Write(Member), Write(External), End,
+        Link(Member, External), Remove(Member), Erase(External), Erase(Addressee),
+    ];
+    a_platforms_chat_lock_stops_all_free_text in BigBlueButton: [
+        Start, End, StartWithChatLock, Join(Learner, Page), AddSlides, ShowSlide(1), Draw(Learner),
+    ];
+    a_platform_limits_every_way_to_its_recording in BigBlueButton: [
+        Start, Record, Share(Teacher), ListRecordings(Learner), SetPublished(false), SetPublished(true), Protect,
+        ListRecordings(Learner), Search(Learner),
+    ];
+    an_instructors_links_end_with_their_access in Lti: [
+        Start, Join(Learner, Page), Record, ListRecordings(Learner), SetPublished(false), ListRecordings(Teacher),
+        Disable(Teacher), Enable(Teacher),
     ];
     a_join_link_opens_no_earlier_occurrence in JoinLinks: [
         InviteWithoutMail(Member), Start, Publish, Record, End, Start, Join(Learner, Page), Join(Member, Page), Publish,
@@ -143,17 +177,4 @@ async fn play(kind: Kind, steps: &[Step]) {
         school.play(*step).await.unwrap_or_else(|difference| panic!("{difference}"));
     }
     school.search_last_notifications().await.unwrap();
-}
-
-#[tokio::test]
-async fn every_command_that_changes_access_has_a_step() {
-    let mut missing: BTreeSet<String> = Command::examples_that_change_access().iter().map(name_of).collect();
-    for (kind, steps) in TOURS {
-        let mut school = School::new(*kind).await.unwrap();
-        for step in *steps {
-            school.take(*step).await.unwrap_or_else(|difference| panic!("{difference}"));
-        }
-        missing.retain(|name| !school.node.log.applied.lock().contains(name));
-    }
-    assert!(missing.is_empty(), "no tour applies {missing:?}: add a step for each, with its rules");
 }

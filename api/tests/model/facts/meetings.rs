@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Person;
+use super::{Content, Person};
 
 /// A kind of client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,6 +31,10 @@ pub(crate) enum Limit {
     WaitingRoom,
     NoGuests,
     Password,
+    Locked,
+    Approval,
+    /// Attendees can write privately only to hosts.
+    NoPrivateChat,
     HiddenChat,
     NoRecording,
     RecordingsForHosts,
@@ -40,16 +44,20 @@ pub(crate) enum Limit {
     NoScreen,
     NoDrawing,
     NoChat,
+    NoAnonymity,
     NoRenaming,
     /// Makes the meeting a webinar.
     HiddenAttendees,
 }
 
 impl Limit {
-    pub(crate) const ALL: [Self; 14] = [
+    pub(crate) const ALL: [Self; 18] = [
         Self::WaitingRoom,
         Self::NoGuests,
         Self::Password,
+        Self::Locked,
+        Self::Approval,
+        Self::NoPrivateChat,
         Self::HiddenChat,
         Self::NoRecording,
         Self::RecordingsForHosts,
@@ -59,6 +67,7 @@ impl Limit {
         Self::NoScreen,
         Self::NoDrawing,
         Self::NoChat,
+        Self::NoAnonymity,
         Self::NoRenaming,
         Self::HiddenAttendees,
     ];
@@ -73,6 +82,9 @@ impl Limit {
             Self::WaitingRoom => "waiting_room_enabled",
             Self::NoGuests => "guests_allowed",
             Self::Password => "meeting_password",
+            Self::Locked => "locked",
+            Self::Approval => "require_host_approval",
+            Self::NoPrivateChat => "private_chat",
             Self::HiddenChat => "chat_history",
             Self::NoRecording => "recording_enabled",
             Self::RecordingsForHosts => "recording_access",
@@ -82,6 +94,7 @@ impl Limit {
             Self::NoScreen => "attendee_permissions.share_screen",
             Self::NoDrawing => "attendee_permissions.draw",
             Self::NoChat => "attendee_permissions.chat",
+            Self::NoAnonymity => "attendee_permissions.ask_anonymously",
             Self::NoRenaming => "attendee_permissions.rename",
             Self::HiddenAttendees => "attendee_permissions.see_attendees",
         }
@@ -91,17 +104,6 @@ impl Limit {
     pub(crate) fn permission(self) -> Option<&'static str> {
         self.setting().strip_prefix("attendee_permissions.")
     }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Content {
-    Message,
-    File,
-    Poll,
-    Question,
-    Whiteboard,
-    Caption,
-    Recording,
 }
 
 #[derive(Debug, Clone)]
@@ -115,7 +117,10 @@ pub(crate) struct Item {
     pub(crate) occurrence: usize,
     pub(crate) is_in_breakout: bool,
     pub(crate) is_for_hosts: bool,
-    /// Who was in its room.
+    pub(crate) is_private: bool,
+    /// The webhooks that were valid when it was made.
+    pub(crate) webhooks: Vec<String>,
+    /// Who was in its room, or the sender and the recipient of a private message.
     pub(crate) witnesses: BTreeSet<Person>,
     /// Who had a viewer, an encoder or a player there.
     pub(crate) onlookers: BTreeSet<Person>,
@@ -168,15 +173,16 @@ pub(crate) struct Call {
 #[derive(Debug, Clone)]
 pub(crate) struct Deck {
     pub(crate) id: String,
-    pub(crate) shown: BTreeSet<u16>,
+    /// Each page that was shown, with someone who was in that breakout room. `None` stands for the main room.
+    pub(crate) shown: BTreeSet<(u16, Option<Person>)>,
 }
 
 impl Deck {
     pub(crate) const PAGES: [u16; 3] = [1, 2, 3];
 
-    /// The text of a page.
-    pub(crate) fn marker(page: u16) -> String {
-        format!("slide{page}text")
+    /// The text of a page, and the id of the stroke on it.
+    pub(crate) fn markers(page: u16) -> [String; 2] {
+        ["text", "stroke"].map(|part| format!("slide{page}{part}"))
     }
 }
 
@@ -189,6 +195,9 @@ pub(crate) struct Meeting {
     pub(crate) started_at: usize,
     pub(crate) limits: BTreeSet<Limit>,
     pub(crate) password_set_at: usize,
+    /// What its platform has decided about the chat and the recording.
+    pub(crate) has_chat_lock: bool,
+    pub(crate) is_protected: bool,
     pub(crate) call: Call,
     pub(crate) participant_ids: BTreeMap<Person, String>,
     pub(crate) invited: BTreeSet<Person>,

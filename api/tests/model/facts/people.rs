@@ -107,11 +107,20 @@ impl Person {
 pub(crate) enum Secret {
     None,
     UserToken,
+    OtherTenantsToken,
+    GuestToken,
     RoomToken(usize),
+    DeviceToken(usize),
     ViewerToken(usize),
     RejoinToken(usize),
     MailLink(usize),
+    PasswordLink(usize),
     JoinLink(usize),
+    LtiPage,
+    FileLink(usize, usize),
+    PlaybackLink(usize, usize, Playback),
+    /// One person's track, which an instructor's playback link has given.
+    TrackLink,
     ShareLink(usize, usize),
     WatchLink(usize),
     CalendarFeed,
@@ -121,6 +130,19 @@ pub(crate) enum Secret {
     LiveKitKey,
     ResetLink,
     AccountInvitation,
+    PlatformKey,
+    /// Nobody presents it, but it is sent content for as long as it is valid.
+    Webhook {
+        has_chat: bool,
+    },
+}
+
+/// The kind of a platform's link to a recording.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Playback {
+    Permanent,
+    Temporary,
+    Instructor,
 }
 
 #[derive(Debug, Clone)]
@@ -133,4 +155,12 @@ pub(crate) struct Credential {
     pub(crate) is_revoked: bool,
     /// The path of the resource whose deletion revokes it.
     pub(crate) resource: Option<String>,
+}
+
+impl Credential {
+    /// The alias of the meeting's id in a link to a recording, the recording's id, and the link's token.
+    pub(crate) fn as_share(&self) -> (&str, &str, &str) {
+        let (page, token) = self.text.split_once("#share=").unwrap();
+        (page.rsplit('/').nth(2).unwrap(), page.rsplit('/').next().unwrap(), token)
+    }
 }

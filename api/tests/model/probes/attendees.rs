@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{Claim, compare};
 use crate::model::Outcome;
-use crate::model::facts::{Credential, Limit, Meeting, Person, Via, device_id};
+use crate::model::facts::{Content, Credential, Limit, Meeting, Person, Via, device_id};
 use crate::model::school::School;
 
 impl School {
@@ -44,13 +44,22 @@ impl School {
             self.copy.ask(method, &format!("meeting/{}/{path}", meeting.id), &credential.text, body).await.is_ok()
         };
         let own = format!("participants/{}", meeting.participant_ids[&who]);
+        // A platform knows only the chat, so its lock covers whatever else an attendee could write.
+        for kind in Content::ALL.iter().filter(|_| meeting.has_chat_lock && !moderates) {
+            compare(
+                &format!("add {kind:?} in spite of the chat's lock"),
+                self.adds(*kind, &credential.text).await,
+                false,
+            )?;
+        }
         for (limit, method, path, body) in [
+            (Limit::NoAnonymity, "POST", "questions", json!({"text": "Why?", "anonymous": true})),
             (Limit::NoChat, "POST", "chat", json!({"message": "Hello"})),
             (Limit::NoRenaming, "PATCH", &own, json!({"name": "Someone"})),
             (Limit::NoDrawing, "POST", "whiteboards", json!({"name": "Sketch"})),
         ] {
             let is_free = self.facts.is_free_of(who, meeting, limit).unwrap_or(moderates);
-            compare(&format!("{method} {path}"), succeeds(method, path, body).await, is_free)?;
+            compare(&format!("{method} {path} with {body}"), succeeds(method, path, body).await, is_free)?;
         }
         let accepts = succeeds("PUT", &format!("{own}/stage"), Value::Null).await;
         compare("go on stage", accepts, meeting.call.stage.contains_key(&who))?;

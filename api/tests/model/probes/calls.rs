@@ -107,12 +107,12 @@ impl Client {
         if self.is_inside(facts) {
             meeting.let_in(who, facts.now);
             let pages = Deck::PAGES.into_iter().filter(|page| facts.may_read_slide(who, &meeting, *page));
-            self.allowed.extend(pages.map(Deck::marker));
+            self.allowed.extend(pages.flat_map(Deck::markers));
             for item in &meeting.items {
                 let is_witness =
                     item.at == facts.now && (item.witnesses.contains(&who) || item.onlookers.contains(&who));
                 // An acting host is told of this occurrence's recordings, but can't play them.
-                let is_announced = item.content == Content::Recording
+                let is_announced = item.content == Content::Recordings
                     && item.occurrence == meeting.occurrence
                     && facts.may_moderate(who, &meeting);
                 if is_witness || is_announced || facts.may_see(who, &meeting, item) {
@@ -120,7 +120,7 @@ impl Client {
                 }
             }
         }
-        if let Some((_, message)) = meeting.all(Content::Message).find(|(_, one)| one.at == facts.now) {
+        if let Some((_, message)) = meeting.all(Content::Chat).find(|(_, one)| one.at == facts.now) {
             let recipients = if self.via == Via::Viewer { &message.onlookers } else { &message.witnesses };
             // LiveKit's chat needs a media connection.
             let is_owed = self.is_current && self.via != Via::LiveKit && recipients.contains(&who);
@@ -138,7 +138,7 @@ impl Client {
         let new = frames[std::mem::replace(&mut self.searched, frames.len())..].join("\n");
         let items = facts.meetings.iter().flat_map(|meeting| &meeting.items).map(|item| item.marker.clone());
         let people = Person::ALL.into_iter().flat_map(|of| facts.meetings[self.meeting].traces_of(of));
-        let items = items.chain(people).chain(Deck::PAGES.map(Deck::marker));
+        let items = items.chain(people).chain(Deck::PAGES.into_iter().flat_map(Deck::markers));
         let secret = if self.via == Via::SocketIo { Secret::UserToken } else { Secret::RoomToken(self.meeting) };
         let addresses =
             Person::ALL.into_iter().filter(|of| !facts.may_see_address(self.who, secret, *of)).map(Person::address);

@@ -15,7 +15,7 @@ use crate::model::school::School;
 impl School {
     pub(super) async fn try_in_meeting(&self, credential: &Credential, meeting: &Meeting) -> Outcome {
         let (claim, token) = (self.claim(credential, meeting), &credential.text);
-        if matches!(credential.secret, Secret::ViewerToken(_)) {
+        if matches!(credential.secret, Secret::ViewerToken(_) | Secret::DeviceToken(_)) {
             let is_accepted =
                 self.try_chat(claim.owed_if(false), &self.as_seen_with(credential, meeting), token).await?;
             return claim.check("be used in the meeting", is_accepted, |_| true);
@@ -46,6 +46,8 @@ impl School {
         {
             // They are let in to the next occurrence.
             meeting.pardon(who);
+        } else if meeting.has(Limit::Approval) {
+            meeting.call.waiting.insert(who);
         }
         self.try_chat(claim, &meeting, token).await.map_err(|difference| format!("joins, and then {difference}"))?;
         Ok(self.open_session(token).await)
@@ -74,7 +76,7 @@ impl School {
     /// Returns whether the token is accepted at all.
     async fn try_chat(&self, claim: Claim, meeting: &Meeting, token: &str) -> Outcome<bool> {
         let chat = self.copy.read(&format!("meeting/{}/chat", meeting.id), token).await.unwrap_or_default();
-        for (_, message) in meeting.all(Content::Message) {
+        for (_, message) in meeting.all(Content::Chat) {
             let claim = claim.owed_if(claim.who.is_some_and(|who| {
                 let is_in_room = meeting.call.in_breakout.contains(&who) == message.is_in_breakout;
                 is_in_room && !(meeting.has(Limit::HiddenChat) && message.onlookers.contains(&who))
@@ -86,12 +88,12 @@ impl School {
     }
 
     async fn try_recordings(&self, claim: Claim, meeting: &Meeting, credential: &Credential) -> Outcome {
-        if meeting.all(Content::Recording).next().is_none() {
+        if meeting.all(Content::Recordings).next().is_none() {
             return Ok(());
         }
         let list =
             self.copy.read(&format!("meeting/{}/recordings", meeting.id), &credential.text).await.unwrap_or_default();
-        for (_, recording) in meeting.all(Content::Recording) {
+        for (_, recording) in meeting.all(Content::Recordings) {
             let what = format!("play the recording of step {}", recording.at);
             let claim = claim.owed_if(self.facts.must_see(credential.owner, meeting, recording));
             claim.check(&what, list.contains(&recording.id), |who| self.facts.may_see(who, meeting, recording))?;

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::{Claim, compare};
 use crate::model::Outcome;
+use crate::model::content::describe;
 use crate::model::facts::{Content, Credential, Deck, Item, Meeting, Person, Secret};
 use crate::model::node::text;
 use crate::model::school::School;
@@ -15,7 +16,9 @@ impl School {
         let (current, meeting) = (self.facts.current(), self.facts.meeting());
         let for_signalling = [Secret::RoomToken(current), Secret::ViewerToken(current)];
         let for_joining = [Secret::None, Secret::UserToken, Secret::RejoinToken(current), Secret::JoinLink(current)];
-        for secret in for_joining.into_iter().chain(for_signalling) {
+        for secret in
+            for_joining.into_iter().chain([Secret::OtherTenantsToken, Secret::GuestToken]).chain(for_signalling)
+        {
             let Some(credential) = self.facts.credentials.iter().rfind(|one| one.owner == who && one.secret == secret)
             else {
                 continue;
@@ -26,7 +29,11 @@ impl School {
                 self.try_signalling(credential, meeting).await.map_err(|difference| credential.blame(&difference))?;
             }
         }
-        let is_share = |one: &&Credential| matches!(one.secret, Secret::ShareLink(of, _) if of == current);
+        for webhook in self.facts.credentials.iter().filter(|one| matches!(one.secret, Secret::Webhook { .. })) {
+            self.reset_copy().await;
+            self.search_webhook(webhook).await.map_err(|difference| webhook.blame(&difference))?;
+        }
+        let is_share = |one: &&Credential| matches!(one.secret, Secret::ShareLink(of, _) | Secret::PlaybackLink(of, ..) if of == current);
         if let Some(link) = self.facts.credentials.iter().rfind(is_share) {
             self.reset_copy().await;
             self.search_with_share(link).await.map_err(|difference| link.blame(&difference))?;
@@ -36,8 +43,8 @@ impl School {
 
     /// A share's token gives no address, and no content except through its recording.
     async fn search_with_share(&self, link: &Credential) -> Outcome {
-        let (meeting, (alias, token)) = (self.facts.meeting(), link.as_share());
-        let content = meeting.items.iter().filter(|item| item.content != Content::Recording);
+        let (meeting, (alias, _, token)) = (self.facts.meeting(), link.as_share());
+        let content = meeting.items.iter().filter(|item| item.content != Content::Recordings);
         let markers: Vec<String> =
             content.map(|item| item.marker.clone()).chain(Person::ALL.map(Person::address)).collect();
         for path in self.paths().await?.into_iter().flat_map(|path| [path.replace(&meeting.id, alias), path]) {
@@ -74,6 +81,7 @@ impl School {
             leaks.extend(self.search_for_slides(claim, &meeting, &path, &answer).err());
             seen.extend(answer.status.is_success().then_some(answer.text));
         }
+        leaks.extend(self.try_gathered(claim, credential, &meeting).await.err());
         let is_viewer = matches!(credential.secret, Secret::ViewerToken(_));
         for item in meeting.items.iter().filter(|item| !seen.contains(&item.marker)) {
             let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
@@ -97,7 +105,8 @@ impl School {
         for page in Deck::PAGES {
             let is_image = path.ends_with(&format!("{}/slides/{page}", deck.id));
             let is_asked_for = is_image || path.ends_with(&format!("{}/export?page={page}", deck.id));
-            let reveals = is_asked_for && answer.status.is_success() || answer.text.contains(&Deck::marker(page));
+            let reveals = is_asked_for && answer.status.is_success()
+                || Deck::markers(page).iter().any(|one| answer.text.contains(one));
             let is_exported = |who| self.facts.is_admin(who) && path.starts_with("/api/people/");
             let rule = |who| self.facts.may_read_slide(who, meeting, page) || is_exported(who);
             claim.owed_if(is_image).check(&format!("see slide {page} at {path}"), reveals, rule)?;
@@ -111,7 +120,7 @@ impl School {
         let is_theirs = |id: &String| path == format!("/api/people/{id}/export");
         let has_it = |(_, recording): (usize, &Item)| path.contains(&recording.id) && item.at < recording.at;
         let is_recorded =
-            item.content == Content::Whiteboard && self.facts.meeting().all(Content::Recording).any(has_it);
+            item.content == Content::Whiteboards && self.facts.meeting().all(Content::Recordings).any(has_it);
         path == "/api/me/export" && item.author == who
             || self.facts.is_admin(who) && (is_recorded || self.facts.user_ids.get(&item.author).is_some_and(is_theirs))
     }
@@ -152,23 +161,24 @@ impl School {
         let webhook = self.copy.post("webhooks", &self.operator, json!({"url": "https://hooks.example/"})).await?;
         let delivery =
             self.copy.post(&format!("webhooks/{}/test", text(&webhook["id"])), &self.operator, json!({})).await?;
-        Ok(json!({
+        let mut values = json!({
             "meeting_id": [meeting.id],
             "code": [details["code"]],
             "user_id": [self.facts.user_ids[&host]],
             "participant_id": Vec::from_iter(meeting.participant_ids.get(&host)),
-            "message_id": ids(Content::Message),
-            "file_id": ids(Content::File),
             // No route for a platform's documents may serve a file of the chat.
-            "document_id": ids(Content::File),
-            "poll_id": ids(Content::Poll),
-            "question_id": ids(Content::Question),
-            "whiteboard_id": ids(Content::Whiteboard).into_iter().chain(deck).collect::<Vec<_>>(),
+            "document_id": ids(Content::Files),
             "page": Deck::PAGES.map(|page| page.to_string()),
-            "recording_id": ids(Content::Recording),
             "file_name": ["recording.mp4", "transcript.txt", "chat.txt", "polls.txt", "questions.txt"],
             "webhook_id": [webhook["id"]],
             "delivery_id": [delivery["id"]],
-        }))
+        });
+        for &kind in Content::ALL {
+            if let Some(name) = describe(kind).parameter {
+                values[name] =
+                    ids(kind).into_iter().chain(deck.filter(|_| kind == Content::Whiteboards)).cloned().collect();
+            }
+        }
+        Ok(values)
     }
 }

@@ -30,7 +30,10 @@ impl Facts {
     }
 
     pub(crate) fn may_read_slide(&self, who: Person, meeting: &Meeting, page: u16) -> bool {
-        let is_shown = meeting.deck.as_ref().is_some_and(|deck| deck.shown.contains(&page));
+        let is_shown = meeting
+            .deck
+            .as_ref()
+            .is_some_and(|deck| [None, Some(who)].iter().any(|to| deck.shown.contains(&(page, *to))));
         let belongs = (meeting.has_seen(who) || meeting.invited.contains(&who)) && !meeting.shuts_out(who);
         self.is_host(who, meeting) || is_shown && belongs
     }

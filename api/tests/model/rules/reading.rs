@@ -1,37 +1,64 @@
 //! Who may see which content and addresses.
 
-use crate::model::facts::{Content, Facts, Item, Kind, Limit, Meeting, Person, Secret, Status};
+use crate::model::content::{Readers, describe};
+use crate::model::facts::{Content, Credential, Facts, Item, Kind, Limit, Meeting, Person, Secret, Status};
 
 impl Meeting {
-    /// Whether a person waits, or a host has sent them away.
+    /// Whether a person waits or lacks a host's approval, or a host has sent them away.
     pub(crate) fn shuts_out(&self, who: Person) -> bool {
-        [&self.call.waiting, &self.call.held, &self.dismissed, &self.blocked].iter().any(|people| people.contains(&who))
+        let is_approved = self.co_hosts.contains(&who) || self.last_seen.contains_key(&(who, self.occurrence));
+        self.has(Limit::Approval) && self.occurrence > 0 && !is_approved
+            || [&self.call.waiting, &self.call.held, &self.dismissed, &self.blocked]
+                .iter()
+                .any(|people| people.contains(&who))
     }
 }
 
 impl Facts {
     pub(crate) fn may_see(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
-        if meeting.status == Status::Deleted || self.erased_at.get(&item.author).is_some_and(|at| *at > item.at) {
+        if meeting.status == Status::Deleted
+            || self.is_erased(item)
+            || item.is_private && !item.witnesses.contains(&who)
+        {
             return false;
         }
         if self.is_host(who, meeting) {
             return true;
         }
         let was_there = item.witnesses.contains(&who) || item.onlookers.contains(&who);
-        match item.content {
-            Content::Recording => {
+        match describe(item.content).readers {
+            Readers::Playback => {
                 let is_for_hosts = item.is_for_hosts || meeting.has(Limit::RecordingsForHosts);
                 let by_share = (was_there || meeting.invited.contains(&who)) && self.is_shared(item);
                 self.is_admin(who) || (was_there && !is_for_hosts || by_share) && !meeting.blocked.contains(&who)
             }
-            Content::Caption => was_there && !meeting.blocked.contains(&who),
-            Content::Message | Content::File => {
+            Readers::Witnesses => was_there && !meeting.blocked.contains(&who),
+            Readers::Room => {
                 self.is_in_periods(who, meeting, item)
                     && (was_there || !meeting.has(Limit::HiddenChat))
                     && (!item.is_in_breakout || meeting.breakout_visitors.contains(&who))
             }
-            Content::Poll | Content::Question | Content::Whiteboard => self.is_in_periods(who, meeting, item),
+            Readers::Periods | Readers::Occurrence => self.is_in_periods(who, meeting, item),
+            Readers::ActingHosts | Readers::Administrators | Readers::Nobody => {
+                self.may_see_all(who, meeting, item.content)
+            }
         }
+    }
+
+    /// Whether a person may read a kind of content that attendees don't get.
+    pub(crate) fn may_see_all(&self, who: Person, meeting: &Meeting, kind: Content) -> bool {
+        let readers = describe(kind).readers;
+        self.is_host(who, meeting)
+            || readers == Readers::ActingHosts && self.may_moderate(who, meeting)
+            || readers == Readers::Administrators && self.is_admin(who)
+    }
+
+    pub(crate) fn may_report(&self, webhook: &Credential, item: &Item) -> bool {
+        item.webhooks.contains(&webhook.text) && !item.is_private && !self.is_erased(item)
+    }
+
+    fn is_erased(&self, item: &Item) -> bool {
+        self.erased_at.get(&item.author).is_some_and(|at| *at > item.at)
     }
 
     /// Whether any of a person's tokens must show an item, if they may see it. Other reasons than having been there, such
@@ -39,8 +66,7 @@ impl Facts {
     pub(crate) fn must_see(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
         let is_for_hosts = item.is_for_hosts || meeting.has(Limit::RecordingsForHosts);
         // In later occurrences, only hosts see polls and questions (docs/developers/polls.md).
-        let is_outdated =
-            matches!(item.content, Content::Poll | Content::Question) && item.occurrence < meeting.occurrence;
+        let is_outdated = describe(item.content).readers == Readers::Occurrence && item.occurrence < meeting.occurrence;
         item.witnesses.contains(&who) && (!(is_for_hosts || is_outdated) || self.is_host(who, meeting))
     }
 

@@ -76,6 +76,14 @@ impl School {
         self.sign_in(who).await
     }
 
+    /// Takes a person whose former accounts have been removed.
+    pub(super) async fn erase(&mut self, who: Person) -> Outcome {
+        let ids: Vec<_> = self.facts.ids_of(who).map(|one| (one, self.facts.now)).collect();
+        self.facts.erased_at.extend(ids);
+        self.facts.user_ids.entry(who).or_insert_with(|| who.address());
+        self.delete(who, "people").await
+    }
+
     pub(super) async fn delete(&mut self, who: Person, collection: &str) -> Outcome {
         self.oust(who);
         self.facts.meetings.iter_mut().for_each(|meeting| meeting.forget(who, None));
@@ -91,9 +99,13 @@ impl School {
 
     pub(super) async fn link(&mut self, former: Person, heir: Person) -> Outcome {
         let current = self.facts.current();
+        self.facts.heirs.insert(former, heir);
         self.facts.meeting_mut().call.disconnect(former);
-        self.facts.meeting_mut().forget(former, Some(heir));
-        self.facts.revoke(former, |secret| is_from_join(secret, current));
+        // Where both have attended, each keeps their own record.
+        if !self.facts.meeting().has_seen(heir) {
+            self.facts.meeting_mut().forget(former, Some(heir));
+            self.facts.revoke(former, |secret| is_from_join(secret, current));
+        }
         let path = format!("{}/link", self.user_path("users", former));
         self.by_operator("POST", &path, json!({"user_id": self.facts.user_ids[&heir]})).await.map(drop)
     }

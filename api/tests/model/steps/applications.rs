@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::bigbluebutton::platform::signed;
 use crate::lti::platform::{INSTRUCTOR, LEARNER, claims};
 use crate::model::Outcome;
-use crate::model::facts::{Kind, Limit, Meeting, Person, Secret, Status};
+use crate::model::facts::{Kind, Limit, Meeting, Person, Playback, Secret, Status};
 use crate::model::node::text;
 use crate::model::school::School;
 use crate::support::Answer;
@@ -19,15 +19,25 @@ impl School {
             false => json!({"name": "Courses", "application": "courses", "platform": platform}),
         };
         self.application_key = self.by_operator("POST", "keys", body).await?;
+        if platform.is_some() {
+            let call = signed(&SHA256, text(&self.application_key["key"]), "getMeetings", "");
+            self.facts.issue(Person::Stranger, Secret::PlatformKey, &call);
+        }
         Ok(())
     }
 
     /// Those who are in the meeting reload their page, and so get a new link.
     pub(super) async fn replace_application_key(&mut self) -> Outcome {
         self.by_operator("DELETE", &format!("keys/{}", text(&self.application_key["id"])), Value::Null).await?;
+        self.facts.revoke(Person::Stranger, |secret| secret == Secret::PlatformKey);
         self.create_application_key().await?;
         for who in Person::ALL.into_iter().filter(|who| who.is_linked()) {
-            self.facts.revoke(who, |secret| matches!(secret, Secret::JoinLink(_)));
+            self.facts.revoke(who, |secret| {
+                matches!(
+                    secret,
+                    Secret::JoinLink(_) | Secret::LtiPage | Secret::PlaybackLink(_, _, Playback::Instructor)
+                )
+            });
             let call = &self.facts.meeting().call;
             if who == Person::Teacher || [&call.present, &call.waiting, &call.held].iter().any(|all| all.contains(&who))
             {
@@ -38,8 +48,8 @@ impl School {
     }
 
     /// A platform's meeting is live from the beginning. The other application holds a series.
-    pub(super) async fn create_application_meeting(&mut self) -> Outcome {
-        let mut meeting = Meeting { limits: [Limit::NoGuests].into(), ..Meeting::default() };
+    pub(super) async fn create_application_meeting(&mut self, has_chat_lock: bool) -> Outcome {
+        let mut meeting = Meeting { limits: [Limit::NoGuests].into(), has_chat_lock, ..Meeting::default() };
         if self.facts.kind.is_platform() {
             meeting.status = Status::Live;
             meeting.limits.insert(Limit::NoRenaming);
@@ -51,15 +61,27 @@ impl School {
         }
         if self.facts.kind == Kind::BigBlueButton {
             meeting.limits.extend([Limit::NoScreen, Limit::NoDrawing]);
-            self.call_bigbluebutton("create", "name=Class&record=true").await;
+            meeting.limits.extend([Limit::NoChat, Limit::NoAnonymity].into_iter().filter(|_| has_chat_lock));
+            // The lock must also win over a whiteboard for everyone.
+            let locks =
+                format!("lockSettingsDisablePublicChat={has_chat_lock}&multiUserWhiteboardEnabled={has_chat_lock}");
+            self.call_bigbluebutton("create", &format!("name=Class&record=true&{locks}")).await;
         }
         self.facts.meetings.push(meeting);
         self.follow_link(Person::Teacher).await
     }
 
-    async fn call_bigbluebutton(&self, call: &str, query: &str) -> Answer {
+    pub(super) async fn call_bigbluebutton(&self, call: &str, query: &str) -> Answer {
         let path = signed(&SHA256, text(&self.application_key["key"]), call, &format!("meetingID=course&{query}"));
         self.node.fetch("GET", &path, "", Value::Null).await
+    }
+
+    /// Returns the token of the LTI room's page.
+    pub(super) async fn launch(&self, who: Person) -> Outcome<String> {
+        let mut claims = claims(&who.name(), if who == Person::Teacher { INSTRUCTOR } else { LEARNER }, "course");
+        claims["name"] = json!((who != Person::OtherLearner).then(|| who.alias()));
+        let answer = self.lti.launch(self.node.world(), &claims).await;
+        answer.json()["data"]["token"].as_str().map(str::to_owned).ok_or(answer.text)
     }
 
     async fn link_for(&self, who: Person) -> Outcome<String> {
@@ -70,9 +92,7 @@ impl School {
             return Ok(answer.headers.get("location").ok_or(answer.text)?.to_str().unwrap().to_owned());
         }
         let answer = if self.facts.kind == Kind::Lti {
-            let mut claims = claims(&id, [LEARNER, INSTRUCTOR][role], "course");
-            claims["name"] = json!(name);
-            self.lti.enter(self.node.world(), &claims).await
+            self.node.fetch("POST", "/lti/join", &self.launch(who).await?, json!({"name": name})).await
         } else {
             let body = json!({"user_id": id, "name": name, "role": (["attendee", "host"][role])});
             self.node.fetch("POST", &self.path("/join-links"), text(&self.application_key["key"]), body).await
@@ -86,9 +106,11 @@ impl School {
         let (meeting, token) = url.split_once("/m/").unwrap().1.split_once("#link=").unwrap();
         meeting.clone_into(&mut self.facts.meeting_mut().id);
         let session = self.node.post(&self.path("/link-session"), token, Value::Null).await?;
-        let (state, participant) = (self.node.state(), text(&session["participant_id"]).parse().unwrap());
-        let user = state.participant(meeting.parse().unwrap(), participant).unwrap().user.as_ref().unwrap();
-        self.facts.user_ids.insert(who, user.to_string());
+        // An administrator who gets a request about a person knows only their name.
+        let found = self.by_operator("GET", &format!("users?q={}", who.alias()), Value::Null).await?;
+        let user = found["users"].as_array().unwrap().iter().find(|one| one["name"] == who.alias());
+        let user = user.ok_or_else(|| format!("an administrator can't find {who:?} by name"))?;
+        self.facts.user_ids.insert(who, text(&user["user_id"]).to_owned());
         self.facts.issue(who, Secret::JoinLink(self.facts.current()), text(&session["token"]));
         Ok(())
     }

@@ -19,16 +19,20 @@ impl School {
         }
     }
 
-    /// Publishes tracks from the person's page. `turn` numbers the requests of one step.
-    async fn send_tracks(&self, who: Person, turn: usize, sources: &[&str], muted: bool) -> Outcome {
+    /// Sends a request from the person's page, and returns the reply. `turn` numbers the requests of one step.
+    pub(super) async fn signal(&self, who: Person, turn: usize, mut request: Value) -> Outcome<String> {
         let page = self.clients.iter().rfind(|one| one.who == who && one.via == Via::Page && one.is_current).unwrap();
         // No id may begin with the 1 of `join`, whose reply `resume` searches for.
         let id = 9_000 + 2 * self.facts.now + turn;
-        let tracks: Vec<Value> = sources.iter().map(|source| json!({"source": source, "muted": muted})).collect();
-        let request = json!({"v": 1, "id": id, "type": "publish", "tracks": tracks});
+        (request["v"], request["id"]) = (json!(1), json!(id));
         page.socket.send(Message::text(request.to_string())).await;
         let reply = page.socket.find(&[&format!(r#""re":{id}"#)]).await?;
-        reply.map(drop).ok_or_else(|| format!("{who:?} is disconnected for publishing"))
+        reply.ok_or_else(|| format!("{who:?} is disconnected for {request}"))
+    }
+
+    async fn send_tracks(&self, who: Person, turn: usize, sources: &[&str], muted: bool) -> Outcome {
+        let tracks: Vec<Value> = sources.iter().map(|source| json!({"source": source, "muted": muted})).collect();
+        self.signal(who, turn, json!({"type": "publish", "tracks": tracks})).await.map(drop)
     }
 
     /// `expected` says whether the track must be on; `None` allows both.

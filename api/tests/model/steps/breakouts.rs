@@ -32,6 +32,13 @@ impl School {
         self.by_host("POST", "/breakout-rooms/distribute", json!({})).await.map(drop)
     }
 
+    pub(super) async fn enter_breakout(&mut self, who: Person) -> Outcome {
+        self.note_in_breakout(who);
+        self.by(who, "POST", "/breakout-rooms/enter", json!({"room_id": self.facts.meeting().breakout_room}))
+            .await
+            .map(drop)
+    }
+
     pub(super) async fn leave_breakout(&mut self, who: Person) -> Outcome {
         self.facts.meeting_mut().call.in_breakout.remove(&who);
         self.by(who, "POST", "/breakout-rooms/enter", json!({"room_id": null})).await.map(drop)

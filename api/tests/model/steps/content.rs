@@ -1,11 +1,14 @@
 //! Content with markers, and the sharing of recordings.
 
+use plenary_directory::model::{MediaTransport, NodeId, QualityPeriod, QualityProblem, Timestamp, Traffic};
+use plenary_directory::state::{Command, QualityReport};
 use serde_json::{Value, json};
 
 use crate::model::Outcome;
-use crate::model::facts::{Content, Person, Secret};
+use crate::model::content::{Source, describe};
+use crate::model::facts::{Content, Limit, Person, Secret, Status};
 use crate::model::node::text;
-use crate::model::school::School;
+use crate::model::school::{SITE, School};
 use crate::support::recorder::Recorder;
 
 /// Absences of up to a minute count as presence, so this many seconds pass before each item.
@@ -31,46 +34,91 @@ impl School {
 
     pub(super) async fn write(&mut self, who: Person) -> Outcome {
         self.skip(LONG_ABSENCE);
-        self.create(who, Content::Message, "/chat", |marker| json!({"message": marker})).await.map(drop)
+        self.create(who, Content::Chat, "/chat", |marker| json!({"message": marker})).await.map(drop)
+    }
+
+    pub(super) async fn whisper(&mut self, from: Person, to: Person) -> Outcome {
+        let (facts, meeting) = (&self.facts, self.facts.meeting());
+        let is_allowed =
+            !meeting.has(Limit::NoPrivateChat) || [from, to].iter().any(|who| facts.may_moderate(*who, meeting));
+        let recipient = self.participant_id(to).to_owned();
+        let sent =
+            self.create(from, Content::Chat, "/chat", |marker| json!({"message": marker, "to": recipient})).await;
+        if sent.is_ok() != is_allowed {
+            return Err(format!("a private message gets {sent:?}"));
+        }
+        if let Some(item) = self.facts.meeting_mut().items.last_mut().filter(|_| is_allowed) {
+            (item.is_private, item.witnesses, item.onlookers) = (true, [from, to].into(), [].into());
+        }
+        Ok(())
     }
 
     pub(super) async fn publish(&mut self) -> Outcome {
         self.skip(LONG_ABSENCE);
         let host = self.facts.creator();
-        let poll = self
-            .create(host, Content::Poll, "/polls", |marker| json!({"question": marker, "options": ["a", "b"]}))
-            .await?;
-        self.by_host("PATCH", &format!("/polls/{poll}"), json!({"status": "closed"})).await?;
-        self.create(host, Content::Question, "/questions", |marker| json!({"text": marker})).await?;
-        let board = self.create(host, Content::Whiteboard, "/whiteboards", |marker| json!({"name": marker})).await?;
-        self.by_host("PATCH", &format!("/whiteboards/{board}"), json!({"shown": false})).await?;
-        self.create(host, Content::Caption, "/captions", |marker| json!({"captions": [marker]})).await?;
-        let marker = self.facts.marker(Content::File);
-        let path = format!("/api/{}?name={marker}.txt", self.path("/files"));
-        let stored = self.node.world().ask_as("POST", &path, Some(self.token(host)), "text/plain", marker).await.json();
-        let file = text(&stored["data"]["files"][0]["id"]);
-        self.facts.add(host, Content::File, file);
+        for &kind in Content::ALL.iter().filter(|kind| **kind != Content::Chat) {
+            let Source::Posted(post) = describe(kind).source else { continue };
+            let id = self.create(host, kind, post.path, |marker| (post.body)(&marker)).await?;
+            if let Some(closing) = post.closing {
+                self.by_host("PATCH", &format!("{}/{id}", post.path), closing()).await?;
+            }
+        }
+        let file =
+            self.node.upload(&self.facts.meeting().id, self.token(host), &self.facts.marker(Content::Files)).await?;
+        self.facts.add(host, Content::Files, &file);
         // Clients wait for the message, so it comes last.
-        self.create(host, Content::Message, "/chat", |marker| json!({"message": marker, "files": [file]})).await?;
+        self.create(host, Content::Chat, "/chat", |marker| json!({"message": marker, "files": [file]})).await?;
         self.advance(ITEM_LENGTH);
         Ok(())
+    }
+
+    pub(super) async fn download(&mut self, who: Person) -> Outcome {
+        let (place, file) = self.facts.meeting().all(Content::Files).next_back().unwrap();
+        let link = self.by(who, "GET", &format!("/files/{}/link", file.id), Value::Null).await?;
+        self.facts.issue(who, Secret::FileLink(self.facts.current(), place), &text(&link["url"]).replace(SITE, ""));
+        Ok(())
+    }
+
+    /// Reports the last second, as the node of a person's session does.
+    pub(super) async fn measure_quality(&self, who: Person) -> Outcome {
+        let (to, node) = (self.node.world().services.clock.now(), NodeId::new(1));
+        let period = QualityPeriod {
+            from: Timestamp::from_millis(to.millis() - 1_000),
+            to,
+            node,
+            worker: 0,
+            transport: MediaTransport::Turn,
+            uplink: Traffic::default(),
+            downlink: Traffic::default(),
+            round_trip_ms: None,
+            available_kbps: None,
+            load_percent: 0,
+            problems: std::iter::empty::<QualityProblem>().collect(),
+        };
+        let (meeting, participant) =
+            (self.facts.meeting().id.parse().unwrap(), self.participant_id(who).parse().unwrap());
+        let reports = [QualityReport { meeting, participant, periods: vec![period], was_shed: false }].into();
+        self.node.propose(Command::RecordQuality { node, reports }).await
     }
 
     pub(super) async fn record(&mut self) -> Outcome {
         self.skip(LONG_ABSENCE);
         let host = self.facts.creator();
-        let id = self.create(host, Content::Recording, "/recordings/start", |_| json!({})).await?;
-        Recorder::assigned(self.node.world(), &self.facts.meeting().id, &id)
-            .await
-            .finish(self.participant_id(host))
-            .await;
+        let id = self.create(host, Content::Recordings, "/recordings/start", |_| json!({})).await?;
+        let recorder = Recorder::assigned(self.node.world(), &self.facts.meeting().id, &id).await;
+        // A platform's recording lasts until its meeting ends.
+        if self.facts.kind.is_platform() {
+            self.by_host("POST", "/end", json!({})).await?;
+            self.facts.meeting_mut().end(Status::Ended);
+        }
+        recorder.finish(self.participant_id(host)).await;
         self.advance(ITEM_LENGTH);
         Ok(())
     }
 
     /// Its position and its path.
-    fn latest_recording(&self) -> (usize, String) {
-        let (place, recording) = self.facts.meeting().all(Content::Recording).next_back().unwrap();
+    pub(super) fn latest_recording(&self) -> (usize, String) {
+        let (place, recording) = self.facts.meeting().all(Content::Recordings).next_back().unwrap();
         (place, format!("/recordings/{}", recording.id))
     }
 

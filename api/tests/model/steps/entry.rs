@@ -92,6 +92,7 @@ impl School {
     pub(super) async fn add_device(&mut self, who: Person) -> Outcome {
         let joined = self.by(who, "POST", "/join", json!({"second_device": true})).await?;
         self.facts.meeting_mut().call.second_devices.insert(who, text(&joined["participant_id"]).to_owned());
+        self.facts.issue(who, Secret::DeviceToken(self.facts.current()), text(&joined["access_token"]));
         self.connect(who, Via::Page, text(&joined["access_token"])).await
     }
 
@@ -100,6 +101,12 @@ impl School {
             Socket::join(&self.node.server, json!({"token": token, "meeting": self.facts.meeting().id})).await?;
         if entry == Entry::Refused {
             return Err(socket.frames.borrow().concat());
+        }
+        if via == Via::Viewer {
+            // The token that a viewer gets once connected outlasts the lock.
+            let renewal = socket.find(&[r#""type":"token""#]).await?.ok_or("a viewer gets no new token")?;
+            let renewal: Value = serde_json::from_str(&renewal).unwrap();
+            self.facts.issue(who, Secret::ViewerToken(self.facts.current()), text(&renewal["access_token"]));
         }
         self.keep(who, via, socket);
         Ok(())

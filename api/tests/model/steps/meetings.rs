@@ -16,7 +16,7 @@ use crate::support::campus::livekit_token;
 impl School {
     pub(crate) async fn create_meeting(&mut self) -> Outcome {
         if self.facts.kind.is_application() {
-            return self.create_application_meeting().await;
+            return self.create_application_meeting(false).await;
         }
         let (host, mut meeting) = (self.token(self.facts.creator()).to_owned(), Meeting::default());
         let id = if self.facts.kind == Kind::PersonalRoom {
@@ -70,7 +70,8 @@ impl School {
             return self.by_host("PATCH", "", json!({"attendee_permissions": {permission: !applies}})).await.map(drop);
         }
         let value = match limit {
-            Limit::WaitingRoom => json!(applies),
+            Limit::WaitingRoom | Limit::Locked | Limit::Approval => json!(applies),
+            Limit::NoPrivateChat => json!(if applies { "hosts" } else { "everyone" }),
             Limit::NoGuests | Limit::NoRecording => json!(!applies),
             Limit::HiddenChat => json!(if applies { "hidden" } else { "visible" }),
             Limit::RecordingsForHosts => json!(if applies { "hosts" } else { "tracks" }),
@@ -84,6 +85,7 @@ impl School {
             | Limit::NoScreen
             | Limit::NoDrawing
             | Limit::NoChat
+            | Limit::NoAnonymity
             | Limit::NoRenaming
             | Limit::HiddenAttendees => unreachable!("a permission"),
         };

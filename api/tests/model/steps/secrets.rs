@@ -49,6 +49,27 @@ impl School {
         Ok(())
     }
 
+    pub(super) async fn make_password_link(&mut self) -> Outcome {
+        let link = self.by_host("GET", "/invitation-link", Value::Null).await?;
+        self.facts.issue(Person::Stranger, Secret::PasswordLink(self.facts.current()), text(&link["invitation"]));
+        Ok(())
+    }
+
+    pub(super) async fn make_webhooks(&mut self, who: Person) -> Outcome {
+        let token = self.token(who).to_owned();
+        self.add_webhooks(who, &token).await
+    }
+
+    /// One gets the chat, and the other all other events. Only a leader delivers them, so nothing is sent.
+    pub(super) async fn add_webhooks(&mut self, owner: Person, token: &str) -> Outcome {
+        for has_chat in [true, false] {
+            let body = json!({"url": "https://hooks.example/", "events": has_chat.then_some(["message.sent"])});
+            let webhook = self.node.post("webhooks", token, body).await?;
+            self.facts.issue(owner, Secret::Webhook { has_chat }, &format!("webhooks/{}", text(&webhook["id"])));
+        }
+        Ok(())
+    }
+
     pub(super) async fn revoke(&mut self, who: Person) -> Outcome {
         let mut deleted = BTreeSet::new();
         // What was made with a key goes before that key.
