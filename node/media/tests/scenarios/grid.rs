@@ -79,10 +79,14 @@ fn batches_do_not_make_random_loss_look_like_congestion() {
 fn a_grid_shrinks_to_fit_a_narrow_path() {
     let mut world = seminar(true);
     world.set_downlink(GRID, Link { bitrate: Some(2_500_000), ..Link::lossy(ms(1), 0) });
-    world.run(secs(8));
+    // After about nine seconds the estimate rises again, and briefly tries more cameras than fit.
+    world.run(secs(6));
     [GRID, STRIP].into_iter().for_each(|tag| world.client(tag).received.clear());
     world.run(secs(2));
     assert!((2..=5).contains(&cameras(&mut world)), "{} cameras of 500 kbit/s", cameras(&mut world));
+    // By now the queue has drained, and that attempt must not delay speech.
+    [GRID, STRIP].into_iter().for_each(|tag| world.client(tag).received.clear());
+    world.run(secs(2));
     assert!(waits(&mut world, true).into_iter().max() < Some(ms(100)));
 }
 
