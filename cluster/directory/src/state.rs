@@ -435,7 +435,8 @@ macro_rules! define_state {
             declarations_of(stringify!($table)) == (<$type>::HAS_MEETING_KEY || !is_kept!($fate)) as usize,
             concat!(
                 "`", stringify!($table), "` must be declared once if it has rows of meetings, and else not at all: ",
-                "in the `tables!` of a kind of content, or in `other_tables!`",
+                "in the `tables!` of a kind that state/content/kinds.rs lists, or in `other_tables!` there; ",
+                "see docs/contributors/add-a-feature.md",
             ),
         );)+
 

@@ -1870,6 +1870,8 @@ export interface PersonalData {
   hidden_meetings: string[];
   /** The invitations to create an account that the person has not accepted. */
   invitations: Invitation[];
+  /** Present if nothing is stored under this id or address. The person may have another, which a search of users finds. */
+  is_unknown?: boolean;
   keys: ApiKey[];
   mails: Email[];
   meetings_created: Meeting[];

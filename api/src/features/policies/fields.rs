@@ -68,6 +68,11 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
         fields.object(name, |fields| {
             fields.about("other_roles", "The rights that users lack whose role is absent or not listed.");
             fields.about("guests", "The rights that people without an account lack.");
+            if fields.has_only_unknown() {
+                let message =
+                    "`denied_rights` has only `other_roles` and `guests`: put a role's into its entry in `roles`";
+                fields.add_error("other_roles", "required", message);
+            }
             let mut read = |name, listed: &Option<_>| {
                 fields.protective(Protective::always(name), |fields, name| read_denied(fields, name, listed.as_ref()))
             };
@@ -83,7 +88,8 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
          no `denied_rights`.",
     );
     let has_denials = denied_rights.is_some();
-    let lists_account_rights = fields.boolean("lists_account_rights").unwrap_or(names_account_right && !has_denials);
+    let denies_by_name = has_denials || roles.iter().any(|one| !one.denied_rights.is_empty());
+    let lists_account_rights = fields.boolean("lists_account_rights").unwrap_or(names_account_right && !denies_by_name);
     // An omitted list has only the rights that need to be listed, so that it overrides no denial.
     let is_listed = |right: &Right| {
         Right::OPT_IN.contains(right) || lists_account_rights && !has_denials && Right::OF_ACCOUNTS.contains(right)

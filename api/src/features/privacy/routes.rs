@@ -45,7 +45,9 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/me/export", "Export my data", Access::User, export_mine),
         Endpoint::delete("/api/me", "Delete my data", Access::User, forget_me).description(DELETE_DATA_DESCRIPTION),
         Endpoint::get("/api/people/{user_id}/export", "Export a person's data", Access::Admin, export_theirs)
-            .description("Covers all ids that were linked to `user_id`. Fails with 404 if nothing is stored about it."),
+            .description(
+                "Covers all ids that were linked to `user_id`. `is_unknown` says that nothing is stored about it.",
+            ),
         Endpoint::delete("/api/people/{user_id}", "Delete a person's data", Access::Admin, forget_them)
             .query(read_is_id)
             .description(DELETE_DATA_DESCRIPTION),
@@ -71,15 +73,6 @@ async fn export_theirs(
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let state = consistency.state(&app).await?;
     let user = data_subject(&state, &admin.tenant, &user)?;
-    let identity = state.whole_identity_of(&admin.tenant, &user);
-    let owns_something = |id| {
-        state.meetings_created_by(&admin.tenant, id).next().is_some()
-            || state.keys_of(&admin.tenant, id).next().is_some()
-    };
-    // An empty export would pass for proof that nothing is stored about the person.
-    if !state.has_data_of(&identity) && !identity.ids().any(owns_something) {
-        return Err(Rejection::PersonNotFound.into());
-    }
     let recipient = if user == admin.id { Recipient::ThePerson } else { Recipient::Administrator };
     export(&app, state, admin.tenant.clone(), user, recipient).await
 }

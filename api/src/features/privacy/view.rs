@@ -93,12 +93,20 @@ pub(super) struct UserRecords {
     /// The ids that were linked to this one. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_users: Vec<UserData>,
+    /// Present if nothing is stored under this id or address. The person may have another, which a search of users finds.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_unknown: bool,
 }
 
 impl UserRecords {
     pub(super) fn new(app: &App, state: &State, identity: &PersonIdentity) -> Self {
         let data = |id| UserData::new(app, state, identity.tenant(), id);
-        Self { current: data(identity.user()), former_users: identity.ids().skip(1).map(data).collect() }
+        let owns_something = |id| {
+            state.meetings_created_by(identity.tenant(), id).next().is_some()
+                || state.keys_of(identity.tenant(), id).next().is_some()
+        };
+        let is_unknown = !state.has_data_of(identity) && !identity.ids().any(owns_something);
+        Self { current: data(identity.user()), former_users: identity.ids().skip(1).map(data).collect(), is_unknown }
     }
 }
 

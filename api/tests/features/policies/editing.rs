@@ -43,6 +43,12 @@ async fn a_policy_is_returned_as_it_was_sent() {
     }
     as_admin(&world, "PUT", "policy", json!({"denied_rights": {"other_roles": ["search_users"]}})).await;
     assert!(!searches(&world, "student").await, "an omitted list overrides no denial");
+    let teacher = json!({"role": "teacher", "rights": ["search_users"], "denied_rights": ["erase_self"]});
+    as_admin(&world, "PUT", "policy", json!({"roles": [{"role": "student", "rights": []}, teacher]})).await;
+    assert!(searches(&world, "student").await, "one role's denial takes nothing from another");
+    let (admin, misplaced) =
+        (world.token_with("root", "campus_123", Some("admin")), json!({"denied_rights": {"student": ["erase_self"]}}));
+    assert_eq!(world.ask("PUT", "/api/policy", Some(&admin), Some(&misplaced)).await.status, 400);
 }
 
 #[tokio::test]

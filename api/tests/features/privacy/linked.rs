@@ -224,7 +224,7 @@ async fn an_erased_person_with_three_ids_is_in_no_answer_export_or_later_backup(
         assert_eq!(scene.traces_in_backup().await, BTreeSet::new(), "erased by id {named}");
         assert_eq!(scene.traces_in_answers().await, BTreeSet::new(), "erased by id {named}");
         for (id, _) in &scene.users {
-            assert_eq!(scene.export(id).await["code"], "NOT_FOUND");
+            assert_eq!(scene.export(id).await["data"]["is_unknown"], true);
         }
     }
 }

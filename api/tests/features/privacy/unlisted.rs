@@ -144,12 +144,10 @@ async fn an_invited_address_is_found_and_an_unknown_one_has_no_export() {
     world.meeting(&world.token("host"), &json!({"meeting_name": "M", "participants": ["kim@else.example"]})).await;
     let found = as_admin(&world, "GET", "users?q=kim@else.example", Value::Null).await["users"][0].take();
     assert_eq!([&found["user_id"], &found["sign_in"]], ["mailto:kim@else.example", "guest"]);
-    let admin = world.token_with("root", "campus_123", Some("admin"));
-    for (id, status) in [("mailto:kim@else.example", 200), ("lee@else.example", 404), ("plenary-app:lms:4711", 404)] {
-        assert_eq!(
-            world.ask("GET", &format!("/api/people/{id}/export"), Some(&admin), None).await.status,
-            status,
-            "{id}"
-        );
+    for (id, is_unknown) in
+        [("mailto:kim@else.example", false), ("lee@else.example", true), ("plenary-app:lms:4711", true)]
+    {
+        let export = as_admin(&world, "GET", &format!("people/{id}/export"), Value::Null).await;
+        assert_eq!(export["is_unknown"] == true, is_unknown, "{id}");
     }
 }

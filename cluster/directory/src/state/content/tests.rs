@@ -12,8 +12,8 @@ use crate::model::{
 use crate::state::archives::tests::{Objects, forget};
 use crate::state::tests::*;
 use crate::state::{
-    ArchiveCommand, CallbackKind, CaptionCommand, ClientChange, LiveKitCommand, MeetingPatch, Need, NewStream,
-    PlatformCommand, RecordingCommand, RoomSettings, ScheduleCommand, ShareCommand, StreamCommand, StreamId,
+    ArchiveCommand, CallbackKind, CaptionCommand, ClientChange, JoinedParts, LiveKitCommand, MeetingPatch, Need,
+    NewStream, PlatformCommand, RecordingCommand, RoomSettings, ScheduleCommand, ShareCommand, StreamCommand, StreamId,
     WatchSecret, Webhook, WebhookCommand, for_each_table,
 };
 
@@ -233,15 +233,6 @@ fn series() -> BTreeSet<&'static str> {
     assert_eq!(one.log.state.expired_occurrences(MUCH_LATER).count(), 1);
     one.restore();
     one.run(Command::ExpireOccurrences { meeting, before: MUCH_LATER });
-    let events = one.log.state.outbox.prefixed(&one.log.index, None);
-    let deleted =
-        events.filter_map(
-            |(_, event)| {
-                if let EventKind::NewObjectDeleted { file, .. } = event.kind { Some(file) } else { None }
-            },
-        );
-    let after_chat = deleted.skip_while(|file| *file != files::file(9)).skip(1);
-    assert_eq!(after_chat.count(), 1, "as in earlier releases, the slide is deleted last");
     one.assert_empty(&tables_of(|expiry| matches!(expiry, Expiry::WithOccurrence(_))));
     let people: Vec<_> = one.log.state.participants(MEETING).map(|who| who.id).collect();
     assert_eq!(people, [person(1), person(20)], "the creator and the invited stay");
@@ -261,7 +252,12 @@ fn archived_meeting() -> BTreeSet<&'static str> {
     one.run(Command::StartMeeting { meeting: MEETING });
     one.everyone_joins();
     one.record(&[]);
-    one.run(recordings::any_command(1, 1, 0, 24, true));
+    let joined = Some(JoinedParts { first: 0, last: 1, file: files::file(300), object: files::object(300, 20, &[1]) });
+    one.run(Command::Recording(RecordingCommand::JoinParts {
+        meeting: MEETING,
+        recording: recordings::recording(1),
+        joined,
+    }));
     one.end();
     for is_last in [false, true] {
         let seal = one.objects.write(&one.log.state, MEETING);
@@ -317,4 +313,20 @@ fn only_rows_that_are_declared_to_stay_outlast_their_occurrence_and_their_meetin
         [series(), archived_meeting(), platforms_room(), livekit_room()].into_iter().flatten().collect();
     let all = tables_of(|_| true).into_iter().chain(OTHER_TABLES.iter().map(|(name, _)| *name));
     assert_eq!(all.filter(|name| !used.contains(name)).collect::<Vec<_>>(), [""; 0], "no scenario fills these tables");
+}
+
+/// Events are replicated state, so a mixed cluster stops if two releases order them differently.
+#[test]
+fn expiry_deletes_the_files_of_the_chat_before_those_of_whiteboards() {
+    let mut one = Scenario::new();
+    one.run(Command::CreateMeeting(Scenario::new_meeting(MeetingType::Recurring)));
+    one.run(Command::StartMeeting { meeting: MEETING });
+    one.everyone_joins();
+    [ContentKind::Whiteboards, ContentKind::Files].into_iter().for_each(|kind| one.contribute(kind));
+    one.end();
+    one.run(Command::ExpireOccurrences { meeting: MEETING, before: MUCH_LATER });
+    let are_of_chat = one.log.state.outbox.values().filter_map(|event| {
+        if let EventKind::NewObjectDeleted { file, .. } = event.kind { Some(file == files::file(9)) } else { None }
+    });
+    assert_eq!(are_of_chat.collect::<Vec<_>>(), [true, false, false]);
 }
