@@ -92,7 +92,7 @@ impl Erasure {
 
 /// The declarations of all kinds, in the order in which rules apply them.
 pub(crate) fn declarations() -> impl DoubleEndedIterator<Item = &'static Declaration> {
-    kinds::DECLARATIONS.into_iter()
+    kinds::DECLARATIONS.iter()
 }
 
 impl ContentKind {
@@ -109,7 +109,7 @@ impl ContentKind {
     }
 
     pub(crate) const fn declaration(self) -> &'static Declaration {
-        kinds::DECLARATIONS[self as usize]
+        &kinds::DECLARATIONS[self as usize]
     }
 }
 

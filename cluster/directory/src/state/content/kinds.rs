@@ -18,7 +18,7 @@ macro_rules! content_kinds {
             pub const ALL: &'static [Self] = &[$(Self::$kind,)+];
         }
 
-        pub(super) const DECLARATIONS: [&Declaration; ContentKind::ALL.len()] = [$(&$declaration,)+];
+        pub(super) const DECLARATIONS: &[Declaration] = &[$($declaration,)+];
     };
 }
 

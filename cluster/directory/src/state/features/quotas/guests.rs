@@ -77,7 +77,6 @@ impl Ledger {
     /// Updates the index of former guests with the uncounted rows.
     pub(super) fn update_guests(&mut self, state: &State) {
         let (mut changes, guests) = (self.changed_references(state), &mut self.guests);
-        changes.retain(|_, change| *change != 0);
         for (who, before, now) in state.participants.uncounted() {
             before.into_iter().filter(|one| is_former_guest(one)).for_each(|one| guests.remove(one));
             if now.is_some_and(|one| is_former_guest(one)) {
@@ -105,6 +104,9 @@ impl Ledger {
             }
         };
         declarations().for_each(|kind| (kind.tables.references)(state, &mut count));
+        if !changes.is_empty() {
+            changes.retain(|_, change| *change != 0);
+        }
         changes
     }
 }

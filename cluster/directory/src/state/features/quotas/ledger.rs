@@ -206,6 +206,9 @@ impl Ledger {
     fn changed_sizes(&self, state: &State) -> BTreeMap<MeetingId, Size> {
         let mut changes = BTreeMap::new();
         self.add_changed_rows(state, &mut changes);
+        if !state.segments.has_uncounted() && !state.objects.has_uncounted() {
+            return changes;
+        }
         for ((meeting, _), before, now) in state.segments.uncounted() {
             let [before, now] = [before, now].map(|segment| segment.map_or(0, |segment| segment.bytes.cast_signed()));
             changes.entry(*meeting).or_default().segments += now - before;
