@@ -31,7 +31,7 @@ it('shows an attendee only the stage, without a count or buttons for devices', a
   expect(screen.getByTestId('people').dataset['count']).toBeUndefined();
   await click('people');
   await shows('on-stage-list', 'Ada');
-  await shows('webinar-privacy', 'only if you write or go on stage');
+  await shows('webinar-privacy', 'only if you write, go on stage, or turn on your microphone or camera');
   expect(textsOf('attendees')).toEqual([]);
 });
 
