@@ -56,7 +56,9 @@ def calls_of(sources: Mapping[str, str]) -> Iterator[tuple[str, str, str]]:
     }
     functions = {(feature, function) for _, feature, code in files for function in SHARED_FUNCTION.findall(code)}
     for name, caller, code in files:
-        used = [(found, methods.get(found[1] or found[2]), found[1] or found[2]) for found in METHOD_CALL.finditer(code)]
+        used = [
+            (found, methods.get(found[1] or found[2]), found[1] or found[2]) for found in METHOD_CALL.finditer(code)
+        ]
         for found in PATH.finditer(code):
             used += [(found, found[1], word) for word in re.findall(r"\w+", found[2]) if (found[1], word) in functions]
         for found, callee, function in used:
@@ -75,7 +77,11 @@ def upward_calls_of(sources: Mapping[str, str], layers: Sequence[str]) -> Iterat
         if len(cycle) > CYCLE_MAX:
             yield f"scripts/feature_layers.py: more than {CYCLE_MAX} features are in the cycle of `{cycle[0]}`"
     for caller, callee, place in calls_of(sources):
-        if {caller, callee} <= places.keys() and callee not in places[caller][1] and places[callee][0] >= places[caller][0]:
+        if (
+            {caller, callee} <= places.keys()
+            and callee not in places[caller][1]
+            and places[callee][0] >= places[caller][0]
+        ):
             yield (
                 f"{place} belongs to `{callee}`, which is not below `{caller}` in scripts/feature_layers.py: "
                 "move the function down, or use a hook"
