@@ -1,8 +1,9 @@
 //! Recordings of meetings.
 //!
-//! Hosts start and stop recordings. Each recording is assigned to a node ([`Assignment`]), and reassigned if that node
-//! fails. The node stores the media in parts, and processes them for playback when the recording ends ([`parts`]).
-//! Parts on offline nodes are added later ([`missing`]). Finally the parts are copied into one object ([`joining`]).
+//! Hosts start and stop recordings. Each recording is assigned to a node ([`Assignment`](crate::model::Assignment)),
+//! and reassigned if that node fails. The node stores the media in parts, and processes them for playback when the
+//! recording ends ([`parts`]). Parts on offline nodes are added later ([`missing`]). Finally the parts are copied into
+//! one object ([`joining`]).
 //!
 //! A recording is deleted with its meeting, when it expires, or at a host's request, but never while it is held.
 //! Individual participants can be erased from it ([`erasure`]).
