@@ -9,7 +9,7 @@ pub enum NameSource {
     Organisation,
     /// An application or a learning platform, for one of its users.
     Application,
-    /// A user, because whoever vouches for their id has sent no name. They keep the rights of a user.
+    /// A user, because their issuer or platform has sent no name. They keep the rights of a user.
     Typed,
     /// A guest. The meeting's rules for guests apply to them.
     Guest,

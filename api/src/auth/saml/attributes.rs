@@ -318,7 +318,7 @@ fn warn_of_reuse(source: &str, sent: &Sent<'_>, report: &mut Report) {
     let (code, what) =
         if is_address { ("id_is_address", "is an email address") } else { ("id_is_reusable", "may be a username") };
     let message = format!(
-        "the user id in `{source}` {what}, so whoever gets it next inherits the user's meetings, and a user who changes it \
+        "the user id in `{source}` {what}, so its next owner inherits the user's meetings, and a user who changes it \
          loses them: set `name_id = \"persistent\"` in `auth.saml`, or `attributes.user` to an attribute that is never \
          reused. That changes the ids of existing users, so link each to their new user"
     );

@@ -171,7 +171,7 @@ fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> 
     Ok(())
 }
 
-/// Platforms know no questions, so whoever turns off the chat there expects that attendees can't write at all.
+/// Platforms know no questions, so a host who turns off the chat there expects that attendees can't write at all.
 fn deny_free_text(call: &Call, meeting: &mut NewMeeting) {
     meeting.denied.extend(FREE_TEXT);
     if call.state.cluster_version() < ASK_PERMISSION_SINCE {

@@ -87,7 +87,7 @@ impl State {
         needs_host
     }
 
-    /// Starts a recording in the name of whoever started the `stopped` one, unless a later one has replaced that.
+    /// Starts a recording for the host who started the `stopped` one, unless a later one has replaced that.
     fn restart_recording(&mut self, meeting: MeetingId, stopped: RecordingId) {
         let Some((old, record)) = self.recording(meeting, stopped).zip(self.meeting(meeting)) else { return };
         let is_expected =

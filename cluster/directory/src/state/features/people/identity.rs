@@ -140,7 +140,7 @@ impl State {
     }
 
     /// Like [`Self::identity_of`], with the user's former ids. An address names the whole person, whichever of their ids
-    /// has it. A former id names only itself, so that whoever signs in with it gets nothing of the later one.
+    /// has it. A former id names only itself, so that its next owner gets nothing of the later one.
     #[must_use]
     pub fn whole_identity_of(&self, tenant: &TenantId, user: &UserId) -> PersonIdentity {
         let named = self.user_behind(tenant, user);
