@@ -179,7 +179,45 @@ pub enum MeetingList {
     Consents,
 }
 
+/// What an event holds besides ids, and what expiry and erasure must therefore remove from the outbox.
+enum PersonalData<'a> {
+    Entry(MeetingId, &'a RosterEntry),
+    Names(&'a [String]),
+    Message(MeetingId, &'a Message),
+    Captions(MeetingId, &'a [Caption]),
+}
+
 impl EventKind {
+    fn personal_data(&self) -> Option<PersonalData<'_>> {
+        match self {
+            Self::ParticipantChanged { meeting, entry } => Some(PersonalData::Entry(*meeting, entry)),
+            Self::ParticipantsInvited { names, .. } => Some(PersonalData::Names(names)),
+            Self::MessageSent { meeting, message } | Self::MessageChanged { meeting, message, .. } => {
+                Some(PersonalData::Message(*meeting, message))
+            }
+            Self::CaptionsAdded { meeting, captions } => Some(PersonalData::Captions(*meeting, captions)),
+            Self::MessageReactionsChanged { .. }
+            | Self::NodeChanged { .. }
+            | Self::MeetingChanged { .. }
+            | Self::ParticipantLeft { .. }
+            | Self::AudienceChanged { .. }
+            | Self::ParticipantRemoved { .. }
+            | Self::WaitingChanged { .. }
+            | Self::MuteRequested { .. }
+            | Self::AllMuted { .. }
+            | Self::Reacted { .. }
+            | Self::PollChanged { .. }
+            | Self::QuestionChanged { .. }
+            | Self::Voted { .. }
+            | Self::ListChanged { .. }
+            | Self::RecordingsChanged { .. }
+            | Self::StreamChanged { .. }
+            | Self::LiveCaptionsChanged { .. }
+            | Self::CaptionsChanged { .. }
+            | Self::NewObjectDeleted { .. } => None,
+        }
+    }
+
     /// The meeting that the event belongs to. `None` for events that only concern nodes.
     #[must_use]
     pub const fn meeting(&self) -> Option<MeetingId> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::EventKind;
+use super::{EventKind, PersonalData};
 use crate::model::{MeetingId, Participant, ParticipantId};
 use crate::state::content::ANONYMOUS;
 use crate::state::features::chat::is_anonymous_trace;
@@ -12,14 +12,12 @@ use crate::state::{Event, PersonIdentity, State};
 impl State {
     /// Removes the events that contain expired messages and captions.
     pub(crate) fn remove_expired_events(&mut self, id: MeetingId) {
-        let expired = self.outbox.iter().filter(|((revision, _), event)| {
-            if let EventKind::MessageSent { meeting, message } | EventKind::MessageChanged { meeting, message, .. } =
-                &event.kind
-            {
-                return *meeting == id && self.message(id, message.id).is_none();
+        let expired = self.outbox.iter().filter(|((revision, _), event)| match event.kind.personal_data() {
+            Some(PersonalData::Message(meeting, message)) => meeting == id && self.message(id, message.id).is_none(),
+            Some(PersonalData::Captions(meeting, captions)) => {
+                meeting == id && self.captions.get(&(id, *revision)).is_none_or(|left| left.len() < captions.len())
             }
-            matches!(&event.kind, EventKind::CaptionsAdded { meeting, captions }
-                if *meeting == id && self.captions.get(&(id, *revision)).is_none_or(|left| left.len() < captions.len()))
+            Some(PersonalData::Entry(..) | PersonalData::Names(_)) | None => false,
         });
         for key in expired.map(|(key, _)| *key).collect::<Vec<_>>() {
             self.outbox.remove(&key);
@@ -43,38 +41,20 @@ impl State {
         let theirs = |meeting: MeetingId, id: ParticipantId| {
             left.contains(&(meeting, id)) || self.participant(meeting, id).is_none() && self.archive(meeting).is_none()
         };
-        let is_concerned = |event: &Event| match &event.kind {
-            EventKind::ParticipantChanged { meeting, entry } => {
-                theirs(*meeting, entry.participant) || by_name && names.contains(&entry.name)
+        let is_concerned = |event: &Event| match event.kind.personal_data() {
+            Some(PersonalData::Entry(meeting, entry)) => {
+                theirs(meeting, entry.participant) || by_name && names.contains(&entry.name)
             }
-            EventKind::ParticipantsInvited { names: invited, .. } => invited.iter().any(|name| names.contains(name)),
-            EventKind::MessageSent { meeting, message } | EventKind::MessageChanged { meeting, message, .. } => {
-                let is_anonymous = is_anonymous_trace(message) || self.is_held(*meeting, &**message);
-                theirs(*meeting, message.participant) && !is_anonymous
+            Some(PersonalData::Names(invited)) => invited.iter().any(|name| names.contains(name)),
+            Some(PersonalData::Message(meeting, message)) => {
+                let is_anonymous = is_anonymous_trace(message) || self.is_held(meeting, message);
+                theirs(meeting, message.participant) && !is_anonymous
             }
-            EventKind::CaptionsAdded { meeting, captions } => captions.iter().any(|caption| {
-                let is_theirs = caption.participant.or(caption.writer).is_some_and(|one| theirs(*meeting, one));
+            Some(PersonalData::Captions(meeting, captions)) => captions.iter().any(|caption| {
+                let is_theirs = caption.participant.or(caption.writer).is_some_and(|one| theirs(meeting, one));
                 is_theirs || !by_identity && names.contains(&caption.name)
             }),
-            EventKind::MessageReactionsChanged { .. }
-            | EventKind::NodeChanged { .. }
-            | EventKind::MeetingChanged { .. }
-            | EventKind::ParticipantLeft { .. }
-            | EventKind::AudienceChanged { .. }
-            | EventKind::ParticipantRemoved { .. }
-            | EventKind::WaitingChanged { .. }
-            | EventKind::MuteRequested { .. }
-            | EventKind::AllMuted { .. }
-            | EventKind::Reacted { .. }
-            | EventKind::PollChanged { .. }
-            | EventKind::QuestionChanged { .. }
-            | EventKind::Voted { .. }
-            | EventKind::ListChanged { .. }
-            | EventKind::RecordingsChanged { .. }
-            | EventKind::StreamChanged { .. }
-            | EventKind::LiveCaptionsChanged { .. }
-            | EventKind::CaptionsChanged { .. }
-            | EventKind::NewObjectDeleted { .. } => false,
+            None => false,
         };
         let concerned = self.outbox.iter().filter(|(_, event)| is_concerned(event));
         let concerned: Vec<((u64, u32), Event)> = concerned.map(|(key, event)| (*key, Event::clone(event))).collect();
