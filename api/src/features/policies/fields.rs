@@ -48,7 +48,7 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     let roles = fields.protective(Protective::always("roles"), |fields, name| {
         fields.list(name, ROLES_MAX, |fields, path, item| fields.nested(path, item, read_role).flatten())
     });
-    let mut roles = roles.unwrap_or_default();
+    let (mut roles, with_denials): (Vec<RoleRights>, Vec<bool>) = roles.into_iter().flatten().unzip();
     roles.sort_by(|one, other| one.role.cmp(&other.role));
     if let Some([twice, _]) = roles.windows(2).find(|pair| pair[0].role == pair[1].role) {
         let message = format!("`roles` has {:?} twice: list each role once, in any letter case", twice.role);
@@ -74,7 +74,7 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
                 fields.add_error("other_roles", "required", message);
             }
             let mut read = |name, listed: &Option<_>| {
-                fields.protective(Protective::always(name), |fields, name| read_denied(fields, name, listed.as_ref()))
+                fields.protective(Protective::always(name), |fields, name| read_denied(fields, name, listed.as_ref())).0
             };
             DeniedRights { other_roles: read("other_roles", &other_roles), guests: read("guests", &guests) }
         })
@@ -84,18 +84,21 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
     fields.about(
         "lists_account_rights",
         "Whether a list of rights denies `search_users`, `erase_self` and `rename_self` by leaving them out. Beside \
-         `denied_rights`, only a list that has one of them does. Default: true if a list has one of them and there is \
-         no `denied_rights`.",
+         `denied_rights`, only a list that has one of them does. Default: true if a list has one of them and neither \
+         the policy nor a role has `denied_rights`.",
     );
     let has_denials = denied_rights.is_some();
-    let denies_by_name = has_denials || roles.iter().any(|one| !one.denied_rights.is_empty());
+    let denies_by_name = has_denials || with_denials.contains(&true);
     let lists_account_rights = fields.boolean("lists_account_rights").unwrap_or(names_account_right && !denies_by_name);
+    // The response omits a false flag. Without these empty denials, sending it back could turn the flag on.
+    let denied_rights = denied_rights.or_else(|| (names_account_right && !lists_account_rights).then(Default::default));
     // An omitted list has only the rights that need to be listed, so that it overrides no denial.
     let is_listed = |right: &Right| {
         Right::OPT_IN.contains(right) || lists_account_rights && !has_denials && Right::OF_ACCOUNTS.contains(right)
     };
     let or_open =
         |given: Option<_>, open: BTreeSet<_>| given.unwrap_or_else(|| open.into_iter().filter(is_listed).collect());
+    let are_sent = [other_roles.is_some(), guests.is_some()];
     let policy = Policy {
         lists_account_rights,
         denied_rights,
@@ -113,7 +116,25 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
         engagement_scores: read_switch(fields, "engagement_scores").unwrap_or(open.engagement_scores),
         idle_minutes: idle_minutes.and_then(|minutes| u32::try_from(minutes).ok()),
     };
+    warn_of_silent_lists(fields, &policy, are_sent);
     (policy, fields.boolean("confirm_deletion").unwrap_or(false))
+}
+
+/// Warns of the lists that keep all account rights only because the policy has `denied_rights`.
+fn warn_of_silent_lists(fields: &mut Fields<'_>, policy: &Policy, are_sent: [bool; 2]) {
+    let Some(denied) = policy.denied_rights.as_ref().filter(|_| policy.lists_account_rights) else { return };
+    let roles = policy.roles.iter().map(|one| (one.role.as_str(), &one.rights, &one.denied_rights));
+    let others =
+        [("other_roles", &policy.other_roles, &denied.other_roles), ("guests", &policy.guests, &denied.guests)];
+    let sent = others.into_iter().zip(are_sent).filter_map(|(list, is_sent)| is_sent.then_some(list));
+    for (name, rights, denied) in roles.chain(sent) {
+        if denied.is_empty() && !Right::OF_ACCOUNTS.iter().any(|right| rights.contains(right)) {
+            let message = format!(
+                "{name:?} keeps `search_users`, `erase_self` and `rename_self`: name them in `denied_rights` to deny them"
+            );
+            fields.add_warning("lists_account_rights", message);
+        }
+    }
 }
 
 /// Refuses a request that has its rules elsewhere, since all omitted fields are open.
@@ -132,13 +153,15 @@ fn check_shape(fields: &mut Fields<'_>) {
     }
 }
 
-fn read_role(fields: &mut Fields<'_>) -> Option<RoleRights> {
+/// Also returns whether the role was sent with denials, even if its rights override them all.
+fn read_role(fields: &mut Fields<'_>) -> Option<(RoleRights, bool)> {
     fields.about("role", "A user type. `application` stands for LiveKit keys, and for API keys without a user type.");
     fields.about("rights", "What the role may do.");
     fields.about("denied_rights", "What the role lacks, of the rights that everyone has by default.");
     let role = fields.text("role", 1..=NAME_MAX).map(|role| text::symbol(&role).to_lowercase());
     let rights = read_rights(fields, "rights");
-    let denied_rights = fields.protective(DENIED_RIGHTS, |fields, name| read_denied(fields, name, rights.as_ref()));
+    let (denied_rights, has_denials) =
+        fields.protective(DENIED_RIGHTS, |fields, name| read_denied(fields, name, rights.as_ref()));
     let (role, rights) = (fields.require("role", role), fields.require("rights", rights));
     match role.as_deref() {
         Some(ADMIN) => {
@@ -147,19 +170,21 @@ fn read_role(fields: &mut Fields<'_>) -> Option<RoleRights> {
         Some(GUEST_ROLE) => fields.add_error("role", "reserved", "send the rights of guests as `guests`"),
         Some(_) | None => {}
     }
-    Some(RoleRights { role: role?, rights: rights?, denied_rights })
+    Some((RoleRights { role: role?, rights: rights?, denied_rights }, has_denials))
 }
 
-/// A right that is also `listed` is granted: a program that doesn't know denials sends them back unchanged.
-fn read_denied(fields: &mut Fields<'_>, name: &str, listed: Option<&BTreeSet<Right>>) -> BTreeSet<Right> {
+/// A right that is also `listed` is granted: a program that doesn't know denials sends them back unchanged. Also
+/// returns whether any denial was sent.
+fn read_denied(fields: &mut Fields<'_>, name: &str, listed: Option<&BTreeSet<Right>>) -> (BTreeSet<Right>, bool) {
     let deniable = Right::ALL.into_iter().filter(|right| !Right::OPT_IN.contains(right));
     let names: Vec<_> = deniable.map(|right| (right.name(), right)).collect();
     let mut denied: BTreeSet<Right> = fields.choices(name, &names).into_iter().flatten().collect();
+    let is_sent = !denied.is_empty();
     for right in listed.into_iter().flatten().filter(|right| denied.remove(right)) {
         let message = format!("`{}` is also granted, so it is not denied: remove it from the rights", right.name());
         fields.add_warning(name, message);
     }
-    denied
+    (denied, is_sent)
 }
 
 fn read_rights(fields: &mut Fields<'_>, name: &str) -> Option<BTreeSet<Right>> {

@@ -52,6 +52,32 @@ async fn a_policy_is_returned_as_it_was_sent() {
 }
 
 #[tokio::test]
+async fn sending_a_policy_back_takes_no_right_away() {
+    let world = World::new();
+    let teacher = |denied: &[&str]| json!([{"role": "teacher", "rights": ["erase_self"], "denied_rights": denied}]);
+    for policy in [
+        json!({"roles": teacher(&[]), "other_roles": [], "lists_account_rights": false}),
+        json!({"roles": teacher(&["erase_self"]), "other_roles": []}),
+    ] {
+        as_admin(&world, "PUT", "policy", policy.clone()).await;
+        as_admin(&world, "PUT", "policy", read(&world).await).await;
+        assert!(searches(&world, "teacher").await && searches(&world, "janitor").await, "{policy}");
+    }
+}
+
+#[tokio::test]
+async fn emptying_a_presets_list_warns_that_it_keeps_the_account_rights() {
+    let world = World::new();
+    let (admin, mut policy) = (token(&world, "root", "admin"), read(&world).await);
+    let warns = async |policy: &Value| {
+        world.ask("PUT", "/api/policy", Some(&admin), Some(policy)).await.text.contains("keeps `search_users`")
+    };
+    assert!(!warns(&policy).await);
+    policy["guests"] = json!([]);
+    assert!(warns(&policy).await);
+}
+
+#[tokio::test]
 async fn a_program_that_does_not_know_a_right_does_not_take_it_away() {
     for (version, is_upgraded) in [(4, true), (5, false), (5, true), (6, false)] {
         for origin in ["unchosen", "own", "open"] {
