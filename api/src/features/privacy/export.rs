@@ -170,9 +170,11 @@ impl Export {
     }
 
     fn subject<'a>(&self, state: &'a State, meeting: MeetingId, id: ParticipantId, users: &'a [UserId]) -> Subject<'a> {
-        // An identity provider may have given a former id to somebody else, whose private messages these would be.
-        let user = state.participant(meeting, id).and_then(Participant::account);
-        let is_reusable = user.is_some_and(|user| user.kind() == UserKind::External && users.first() != Some(user));
+        // An identity provider may have given a former id to somebody else, whose private messages these would be. A
+        // record without an account may have been found by that person's address.
+        let is_former = |user: &UserId| user.kind() == UserKind::External && users.first() != Some(user);
+        let account = state.participant(meeting, id).and_then(Participant::account);
+        let is_reusable = account.map_or_else(|| users.iter().any(is_former), is_former);
         Subject { state, meeting, id, users, is_own: self.recipient == Recipient::ThePerson && !is_reusable }
     }
 
