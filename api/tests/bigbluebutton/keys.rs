@@ -97,6 +97,8 @@ async fn a_user_id_skips_the_waiting_room_unless_it_is_a_visitors_or_the_adminis
     lms.key = as_admin(lms.world(), "POST", "keys", key).await;
     assert_eq!(lms.key["trust_user_ids"], false);
     assert!(waits(&lms, "role=VIEWER&userID=3").await);
+    let nameless = lms.participant(&lms.arrive("fullName=Kim&role=VIEWER").await);
+    assert!(nameless.is_unverified() && nameless.status == ParticipantStatus::Waiting);
     assert!(!waits(&lms, "role=VIEWER&userID=4&guest=false").await);
     assert!(!waits(&lms, "role=MODERATOR&userID=5").await);
 }

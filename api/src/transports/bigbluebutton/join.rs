@@ -55,9 +55,9 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     };
     let id = user.map_or_else(|| format!("{ANONYMOUS}{}", Uuid::new_v4().simple()), str::to_owned);
     let return_url = call.return_url().or_else(|| settings.return_url.clone());
-    let source = match (guest, user) {
-        (Some(_), _) if !is_exempt => NameSource::Guest,
-        (None, Some(_)) if !is_exempt && !is_known => NameSource::Typed,
+    let source = match guest {
+        Some(_) if !is_exempt => NameSource::Guest,
+        None if !is_exempt && (is_doubted || user.is_some() && !is_known) => NameSource::Typed,
         _ => NameSource::Application,
     };
     Ok(LinkRequest { skips_waiting_room, return_url, ..LinkRequest::new(id, name, source, role) })
