@@ -83,7 +83,7 @@
       !isDisabled && !isSelf && canSignIn && severe('disable', 'lock'),
       // Administrators remove themselves on the page of their account.
       hasAccount && !isSelf && severe('remove', 'remove'),
-      !isSelf && severe('erase', 'delete'),
+      !isSelf && !user.linked_user_ids?.includes(session.me.user_id) && severe('erase', 'delete'),
     ];
     return all.filter((item) => item !== false);
   });
@@ -210,7 +210,12 @@
     <ul class="tight-stack">
       {#each words[action].effects as effect (effect)}<li>{effect}</li>{/each}
       {#if action === 'erase' && user.sign_in === 'provider' && !user.is_disabled}<li>{words.erase.returns}</li>{/if}
-      {#if action === 'erase' && user.linked_user_ids}<li><strong>{words.erase.linked}</strong></li>{/if}
+      {#if action === 'erase' && user.linked_user_ids}
+        <li>
+          <strong>{words.erase.linked}</strong>
+          {#each user.linked_user_ids as id (id)}<br /><bdi class="break-anywhere">{id}</bdi>{/each}
+        </li>
+      {/if}
     </ul>
     {#if transferred !== ''}
       <p role="status" data-testid="transferred"><strong>{transferred}</strong></p>

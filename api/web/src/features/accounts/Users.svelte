@@ -92,7 +92,9 @@
           {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
           {#if user.linked_user_ids}<span class="badge">{words.linked}</span>{/if}
           {#if user.unverified && user.name}<span class="badge warn">{words.unverified}</span>{/if}
-          {#if user.sign_in === 'application'}<small class="id quiet wrap-text" dir="ltr">{user.user_id}</small>{/if}
+          {#if isOutsider(user) && user.user_id !== name}<small class="id quiet wrap-text" dir="ltr">
+              {user.user_id}
+            </small>{/if}
         </span>
       </td>
       <td>{user.email ?? portalText.portal.noValue}</td>

@@ -71,6 +71,14 @@ it('warns that an erasure covers linked users', async () => {
   renderActionsForBob({ sign_in: 'none', linked_user_ids: ['bobbie'] });
   await click('user-actions', 'erase-user');
   await screen.findByText(/linked to this one are erased too/);
+  await screen.findByText('bobbie');
+});
+
+it('does not offer to erase a user who is linked to the administrator', async () => {
+  renderActionsForBob({ sign_in: 'none', linked_user_ids: [signedIn().me.user_id] });
+  await click('user-actions');
+  await screen.findByTestId('export-user');
+  expect(screen.queryByTestId('erase-user')).toBeNull();
 });
 
 it("shows an application's user with their id, and offers only export and erasure", async () => {

@@ -133,7 +133,7 @@ export const usersText = translated('users', {
     title: (name: string) => `Link ${name} to another user`,
     field: 'User who continues',
     effect:
-      "Do this only if both are the same person, for example after a move to single sign-on. The user who continues takes over the meetings and the roles in them. This can't be undone.",
+      "Do this only if both are the same person, for example after a move to single sign-on. The user who continues takes over the meetings and the roles in them. Exporting or erasing one then covers both. This can't be undone.",
     confirm: 'Link users',
     done: 'The users were linked.',
   },

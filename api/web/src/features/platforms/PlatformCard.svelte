@@ -76,6 +76,7 @@
         {#if key.expires_at !== null && Date.parse(key.expires_at) <= Date.now()}
           <span class="badge danger">{keysText.expired}</span>
         {/if}
+        {#if key.trust_user_ids === false}<br /><span class="small-print">{words.bigbluebutton.doubts}</span>{/if}
         {#if key.lti}
           <br /><bdi class="small-print break-anywhere">
             {[key.lti.issuer, key.lti.client_id, key.lti.deployment_ids.join(', ')].join(' · ')}

@@ -14,6 +14,7 @@ export const integrationsText = translated('integrations', {
     secret: (name: string) => `Shared secret for ${name}`,
     secretHint: "Copy this secret now. It won't be shown again.",
     trust: 'Viewers with a user ID skip the waiting room',
+    doubts: "A user ID doesn't skip the waiting room",
     switching: 'After you switch, the platform no longer lists the recordings of its previous BigBlueButton server.',
   },
   lti: {

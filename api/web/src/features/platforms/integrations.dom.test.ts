@@ -1,4 +1,4 @@
-import { render } from '@testing-library/svelte/pure';
+import { render, screen } from '@testing-library/svelte/pure';
 import { beforeEach, expect, it } from 'vitest';
 
 import { click, fill, hasFocus, isGone, shows, showsAlert, textsOf, valueOf } from '../../testing/page';
@@ -37,9 +37,12 @@ it('shows a new BigBlueButton secret until it is revoked', async () => {
 it('can send all viewers of a BigBlueButton platform to the waiting room', async () => {
   await click('add-bigbluebutton');
   await fill({ 'bigbluebutton-name': 'Rooms', 'bigbluebutton-application': 'rooms' });
-  server.respond('POST /api/keys', { ...KEY, key: 'the secret' });
+  const created = { ...KEY, id: 'key_2', platform: 'bigbluebutton', trust_user_ids: false };
+  server.respond('POST /api/keys', { ...created, key: 'the secret' });
+  server.respond('GET /api/keys', [created]);
   await click('trust-user-ids', 'save-bigbluebutton');
   expect(await server.received('POST /api/keys')).toMatchObject({ trust_user_ids: false });
+  await screen.findByText("A user ID doesn't skip the waiting room");
 });
 
 it('registers an LTI platform from pasted values, and shows no secret', async () => {

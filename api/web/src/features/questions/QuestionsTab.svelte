@@ -19,10 +19,9 @@
 
   const isHost = $derived(canModerate(roster.self));
   const denial = $derived(permissions.denial('ask'));
-  /** A ticked box stays, and the server refuses the question, so that nobody is named against their will. */
-  const offersAnonymity = $derived(
-    questions.draft.anonymous || isPermitted('ask_anonymously', permissions.settings, roster.self),
-  );
+  const allowsAnonymity = $derived(isPermitted('ask_anonymously', permissions.settings, roster.self));
+  /** A ticked box stays, so that nobody is named against their will. */
+  const needsName = $derived(questions.draft.anonymous && !allowsAnonymity);
 
   /** Questions are rendered in batches, because hundreds would be slow on phones. */
   const STEP = 50;
@@ -107,15 +106,16 @@
         maxlength="2000"
         data-testid="question-text"></textarea>
     </label>
-    {#if offersAnonymity}<label class="check control-label">
+    {#if allowsAnonymity || needsName}<label class="check control-label">
         <input
           type="checkbox"
           bind:checked={questions.draft.anonymous}
           data-testid="question-anonymous"
         />{words.anonymous}
       </label>{:else}<p class="quiet" data-testid="question-named">{words.named}</p>{/if}
+    {#if needsName}<p role="status" data-testid="question-needs-name">{words.needsName}</p>{/if}
     <div class="control-row">
-      <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === ''}>
+      <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === '' || needsName}>
         {words.send}
       </button>
       {#if isHost}<button type="button" class="button plain small" onclick={cancel}>

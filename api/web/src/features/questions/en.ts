@@ -16,6 +16,7 @@ export const questionsText = translated('questions', {
   send: 'Ask',
   anonymous: 'Ask anonymously',
   named: 'Everyone sees your name with your question.',
+  needsName: "The host doesn't allow anonymous questions. Clear the box to ask with your name.",
   asked: 'New question',
   /** Announced by screen readers, since the question may be far down in the list. */
   sent: 'Your question was sent to the hosts.',

@@ -31,6 +31,10 @@ it('offers an attendee only the ways of asking that the host allows', async () =
   await click('open-activities', 'tab-questions', 'question-anonymous');
   await setSettings({ denied: ['ask_anonymously'] });
   expect(screen.getByTestId<HTMLInputElement>('question-anonymous').checked).toBe(true);
+  await shows(
+    'question-needs-name',
+    "The host doesn't allow anonymous questions. Clear the box to ask with your name.",
+  );
   await click('question-anonymous');
   await shows('question-named', 'Everyone sees your name with your question.');
   await setSettings({ denied: ['ask'] });

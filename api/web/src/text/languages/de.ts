@@ -771,6 +771,7 @@ export const call: CallTexts = {
     send: 'Senden',
     anonymous: 'Anonym fragen',
     named: 'Alle sehen Ihren Namen bei Ihrer Frage.',
+    needsName: 'Der Host erlaubt keine anonymen Fragen. Entfernen Sie das Häkchen, um mit Ihrem Namen zu fragen.',
     asked: 'Neue Frage',
     sent: 'Ihre Frage wurde an die Hosts gesendet.',
     somebody: 'Anonym',
@@ -1895,6 +1896,7 @@ export const portal: PortalTexts = {
       secret: (name) => `Shared Secret für ${name}`,
       secretHint: 'Kopieren Sie dieses Secret jetzt. Es wird nicht noch einmal angezeigt.',
       trust: 'Teilnehmende mit Benutzer-ID überspringen den Warteraum',
+      doubts: 'Eine Benutzer-ID überspringt den Warteraum nicht',
       switching:
         'Nach dem Wechsel zeigt die Plattform die Aufzeichnungen ihres bisherigen BigBlueButton-Servers nicht mehr an.',
     },
@@ -2877,7 +2879,7 @@ export const portal: PortalTexts = {
       title: (name) => `${name} mit einem anderen Benutzer verknüpfen`,
       field: 'Künftiger Benutzer',
       effect:
-        'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Das lässt sich nicht rückgängig machen.',
+        'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Export und Löschung gelten dann für beide. Das lässt sich nicht rückgängig machen.',
       confirm: 'Benutzer verknüpfen',
       done: 'Die Benutzer wurden verknüpft.',
     },

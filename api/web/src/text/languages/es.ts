@@ -756,6 +756,7 @@ export const call: CallTexts = {
     send: 'Preguntar',
     anonymous: 'Preguntar de forma anónima',
     named: 'Todos verán su nombre junto a su pregunta.',
+    needsName: 'El anfitrión no permite preguntas anónimas. Desmarque la casilla para preguntar con su nombre.',
     asked: 'Nueva pregunta',
     sent: 'Su pregunta se envió a los anfitriones.',
     somebody: 'Anónimo',
@@ -1896,6 +1897,7 @@ export const portal: PortalTexts = {
       secret: (name) => `Secreto compartido para ${name}`,
       secretHint: 'Copie este secreto ahora. No se volverá a mostrar.',
       trust: 'Los asistentes con ID de usuario omiten la sala de espera',
+      doubts: 'Un ID de usuario no omite la sala de espera',
       switching:
         'Tras el cambio, la plataforma ya no mostrará las grabaciones de su servidor de BigBlueButton anterior.',
     },
@@ -2867,7 +2869,7 @@ export const portal: PortalTexts = {
       title: (name) => `Vincular a ${name} con otro usuario`,
       field: 'Usuario que continúa',
       effect:
-        'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. No se puede deshacer.',
+        'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. Exportar o borrar a uno abarca entonces a ambos. No se puede deshacer.',
       confirm: 'Vincular usuarios',
       done: 'Se vincularon los usuarios.',
     },

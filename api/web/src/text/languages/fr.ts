@@ -799,6 +799,7 @@ export const call: CallTexts = {
     send: 'Envoyer',
     anonymous: 'Envoyer anonymement',
     named: 'Tout le monde voit votre nom avec votre question.',
+    needsName: 'L’hôte n’autorise pas les questions anonymes. Décochez la case pour poser la question en votre nom.',
     asked: 'Nouvelle question',
     sent: 'Votre question a été envoyée aux hôtes.',
     somebody: 'Anonyme',
@@ -1919,6 +1920,7 @@ export const portal: PortalTexts = {
       secret: (name) => `Secret partagé pour ${name}`,
       secretHint: 'Copiez ce secret maintenant. Il ne sera plus affiché.',
       trust: 'Les participants ayant un identifiant ne passent pas par la salle d’attente',
+      doubts: 'Un identifiant ne dispense pas de la salle d’attente',
       switching:
         'Après le changement, la plateforme n’affiche plus les enregistrements de son ancien serveur BigBlueButton.',
     },
@@ -2907,7 +2909,7 @@ export const portal: PortalTexts = {
       title: (name) => `Associer ${name} à un autre utilisateur`,
       field: 'Utilisateur conservé',
       effect:
-        'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. Cette action est irréversible.',
+        'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. L’export ou l’effacement de l’un porte alors sur les deux. Cette action est irréversible.',
       confirm: 'Associer les utilisateurs',
       done: 'Les utilisateurs ont été associés.',
     },

@@ -746,6 +746,7 @@ export const call: CallTexts = {
     send: 'Perguntar',
     anonymous: 'Perguntar anonimamente',
     named: 'Todos veem seu nome junto com sua pergunta.',
+    needsName: 'O anfitrião não permite perguntas anônimas. Desmarque a caixa para perguntar com seu nome.',
     asked: 'Nova pergunta',
     sent: 'Sua pergunta foi enviada aos anfitriões.',
     somebody: 'Anônimo',
@@ -1884,6 +1885,7 @@ export const portal: PortalTexts = {
       secret: (name) => `Segredo compartilhado para ${name}`,
       secretHint: 'Copie este segredo agora. Ele não será mostrado de novo.',
       trust: 'Participantes com ID de usuário não passam pela sala de espera',
+      doubts: 'Um ID de usuário não dispensa a sala de espera',
       switching: 'Após a troca, a plataforma deixa de listar as gravações do servidor BigBlueButton anterior.',
     },
     lti: {
@@ -2847,7 +2849,7 @@ export const portal: PortalTexts = {
       title: (name) => `Vincular ${name} a outro usuário`,
       field: 'Usuário que continua',
       effect:
-        'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Não é possível desfazer.',
+        'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Exportar ou apagar um passa a abranger os dois. Não é possível desfazer.',
       confirm: 'Vincular usuários',
       done: 'Os usuários foram vinculados.',
     },

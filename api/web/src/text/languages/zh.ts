@@ -702,6 +702,7 @@ export const call: CallTexts = {
     send: '提问',
     anonymous: '匿名提问',
     named: '所有人都会在您的问题旁看到您的姓名。',
+    needsName: '主持人不允许匿名提问。请取消勾选，以您的姓名提问。',
     asked: '新问题',
     sent: '您的问题已发送给主持人。',
     somebody: '匿名',
@@ -1719,6 +1720,7 @@ export const portal: PortalTexts = {
       secret: (name) => `“${name}”的共享密钥`,
       secretHint: '请立即复制此密钥，之后不会再显示。',
       trust: '有用户 ID 的参会者跳过等候室',
+      doubts: '有用户 ID 也不能跳过等候室',
       switching: '切换后，平台将不再列出原 BigBlueButton 服务器上的录制内容。',
     },
     lti: {
@@ -2621,7 +2623,7 @@ export const portal: PortalTexts = {
       title: (name) => `将 ${name} 关联到其他用户`,
       field: '继续使用的用户',
       effect:
-        '仅当两者是同一个人时才执行此操作，例如改用单点登录之后。继续使用的用户将接管会议及其中的角色。此操作无法撤销。',
+        '仅当两者是同一个人时才执行此操作，例如改用单点登录之后。继续使用的用户将接管会议及其中的角色。此后导出或清除其中一个将同时涵盖两者。此操作无法撤销。',
       confirm: '关联用户',
       done: '已关联用户。',
     },
