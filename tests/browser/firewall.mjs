@@ -51,6 +51,21 @@ function watchSessions() {
   };
 }
 
+/**
+ * In the page: new connections get their answer only once they have a TCP candidate. Chromium gathers that one 50 ms after it has begun with the
+ * relay, and stops gathering as soon as any path works. Without a network's delay, the relay can be faster.
+ */
+function answerAfterTcpCandidate() {
+  window.RTCPeerConnection = class extends window.RTCPeerConnection {
+    #hasTcp = new Promise((resolve) => this.addEventListener('icecandidate', ({ candidate }) => / tcp /iu.test(candidate?.candidate) && resolve()));
+
+    async setRemoteDescription(description) {
+      await this.#hasTcp;
+      return super.setRemoteDescription(description);
+    }
+  };
+}
+
 /** In the page: the session, the path of its media and what it has received. Undefined while the page is between two connections. */
 async function observe() {
   const { pc } = window.plenary;
@@ -167,5 +182,6 @@ test('with a name for each node, calls continue on their standbys, and use ICE-T
   (await sessions()).forEach(usesOwnName);
 
   await office.pass('anything');
+  await pages[0].evaluate(answerAfterTcpCandidate);
   await continuesAfter(() => Promise.all(pages.map((page) => page.evaluate(() => window.cut()))), pages, 'tcp');
 });
