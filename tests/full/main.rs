@@ -12,6 +12,7 @@ mod network;
 mod quality;
 mod recordings;
 mod saml;
+mod term;
 mod turn;
 mod webhooks;
 mod whiteboards;

@@ -1,0 +1,1 @@
+//! What a class leaves behind is neither lost nor piled up, and work after class harms no class.
