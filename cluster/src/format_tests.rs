@@ -3,10 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-    VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, TransferLeaderResponse, VoteResponse};
 use plenary_directory::format::examples::{Lines, add};
 use plenary_directory::model::versions::{FORMAT, RELEASED_FORMAT};
 use plenary_directory::model::{
@@ -21,7 +18,7 @@ use plenary_directory::state::{
     WebhookEvent, WhiteboardCommand, examples_of_tables,
 };
 
-use crate::raft::wire::{ObserverReport, examples_of_messages};
+use crate::raft::wire::{AppendReply, ObserverReport, VoteRequest, examples_of_messages};
 use crate::types::{Entry, SnapshotMeta, TypeConfig};
 
 /// Enums of format 4 and later need no line here, because [`add`] finds them inside these types.
@@ -65,8 +62,8 @@ fn all(version: u8) -> Lines {
     add::<SnapshotMeta, _>(to, "snapshot", version);
     add::<Vec<(Vec<u8>, Vec<u8>)>, _>(to, "rows of a snapshot", version);
     add::<AppendEntriesRequest<TypeConfig>, _>(to, "append request", version);
-    add::<AppendEntriesResponse<TypeConfig>, _>(to, "append response", version);
-    add::<VoteRequest<TypeConfig>, _>(to, "vote request", version);
+    add::<AppendReply, _>(to, "append response", version);
+    add::<VoteRequest, _>(to, "vote request", version);
     add::<VoteResponse<TypeConfig>, _>(to, "vote response", version);
     add::<TransferLeaderRequest<TypeConfig>, _>(to, "transfer request", version);
     add::<TransferLeaderResponse<TypeConfig>, _>(to, "transfer response", version);

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::errors::RaftError;
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::raft::{AppendEntriesRequest, AppendError};
 use plenary_directory::planted;
 use tokio::sync::oneshot;
 
 use super::node::RaftNode;
+use super::wire::AppendReply;
 use crate::runtime::{Instant, now, sleep_until};
 use crate::types::{LogId, TypeConfig, Vote};
 
@@ -36,20 +37,25 @@ impl RaftNode {
     pub(super) async fn handle_append(
         &self,
         request: AppendEntriesRequest<TypeConfig>,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RaftError<TypeConfig>> {
+    ) -> Result<AppendReply, RaftError<TypeConfig>> {
         let (vote, last) = (request.vote, request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id));
         let is_heartbeat = request.entries.is_empty() && !planted!(HeartbeatAwaitsSync);
         let response = tokio::select! {
             biased;
             response = self.raft.append_entries(request) => response?,
-            () = self.confirm(vote, last), if is_heartbeat => return Ok(AppendEntriesResponse::Success),
+            () = self.confirm(vote, last), if is_heartbeat => return Ok(AppendReply::Success),
         };
-        if matches!(response, AppendEntriesResponse::Success) {
-            let mut acknowledged = self.acknowledged.lock();
-            let before = acknowledged.filter(|before| before.vote == vote).and_then(|before| before.last);
-            *acknowledged = Some(Acknowledged { vote, last: last.max(before), at: now() });
-        }
-        Ok(response)
+        Ok(match response {
+            Ok(accepted) if accepted < last => AppendReply::PartialSuccess(accepted),
+            Ok(_) => {
+                let mut acknowledged = self.acknowledged.lock();
+                let before = acknowledged.filter(|before| before.vote == vote).and_then(|before| before.last);
+                *acknowledged = Some(Acknowledged { vote, last: last.max(before), at: now() });
+                AppendReply::Success
+            }
+            Err(AppendError::Conflict { .. }) => AppendReply::Conflict,
+            Err(AppendError::HigherVote(vote)) => AppendReply::HigherVote(vote),
+        })
     }
 
     /// Appends entries from a feeder, and returns whether they were accepted. They are committed already, so nobody
@@ -63,7 +69,7 @@ impl RaftNode {
         };
         tokio::select! {
             biased;
-            response = self.raft.append_entries(request) => matches!(response, Ok(AppendEntriesResponse::Success)),
+            response = self.raft.append_entries(request) => matches!(response, Ok(Ok(_))),
             accepted = accepted, if self.sync_time.current() < STALL_TIMEOUT => accepted,
         }
     }

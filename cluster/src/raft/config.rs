@@ -52,7 +52,7 @@ pub(crate) fn config() -> Result<Config, ConfigError> {
         enable_leader_restore: Some(false),
         // If a follower's log shrinks, it has lost acknowledged entries. That must not be repaired silently.
         allow_log_reversion: Some(false),
-        backoff: "100ms".to_owned(),
+        backoff: Some("100ms".to_owned()),
         ..Config::default()
     }
     .validate()

@@ -1,18 +1,15 @@
 //! Access to the messages between members for the fuzzers (`tests/fuzz`). The message types stay private.
 
 use bytes::Bytes;
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest,
-    VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, TransferLeaderRequest, TransferLeaderResponse, VoteResponse};
 use plenary_directory::format::Layout;
 use plenary_directory::model::{NodeId, Timestamp};
 use plenary_directory::state::{Digest, Proposal};
 
 use super::tree::messages::{TreeReply, TreeRequest};
 use super::wire::{
-    Body, ChunkReply, Kind, ObserverReport, ProposeReply, ReadIndexReply, SnapshotChunk, TransferReply, decode_reply,
-    encode_reply, encode_request, split_request,
+    AppendReply, Body, ChunkReply, Kind, ObserverReport, ProposeReply, ReadIndexReply, SnapshotChunk, TransferReply,
+    VoteRequest, decode_reply, encode_reply, encode_request, split_request,
 };
 use crate::types::TypeConfig;
 
@@ -22,7 +19,7 @@ pub fn rewrite_request(request: &Bytes) -> Option<Bytes> {
     let (kind, body) = split_request(request).ok()?;
     match kind {
         Kind::Append => rewrite::<AppendEntriesRequest<TypeConfig>, _>(kind, body),
-        Kind::Vote | Kind::PreVote => rewrite::<VoteRequest<TypeConfig>, _>(kind, body),
+        Kind::Vote | Kind::PreVote => rewrite::<VoteRequest, _>(kind, body),
         Kind::Snapshot => rewrite::<SnapshotChunk, _>(kind, body),
         Kind::TransferLeader => rewrite::<TransferLeaderRequest<TypeConfig>, _>(kind, body),
         Kind::Propose => rewrite::<Vec<Proposal>, _>(kind, body),
@@ -47,7 +44,7 @@ fn rewrite<T: Layout<M>, M>(kind: Kind, body: Body<'_>) -> Option<Bytes> {
 pub fn rewrite_reply(request: &Bytes, reply: &Bytes) -> Option<Bytes> {
     let (kind, _) = split_request(request).ok()?;
     match kind {
-        Kind::Append => rewrite_response::<AppendEntriesResponse<TypeConfig>, _>(reply),
+        Kind::Append => rewrite_response::<AppendReply, _>(reply),
         Kind::Vote | Kind::PreVote => rewrite_response::<VoteResponse<TypeConfig>, _>(reply),
         Kind::Snapshot => rewrite_response::<ChunkReply, _>(reply),
         Kind::TransferLeader => rewrite_response::<TransferLeaderResponse<TypeConfig>, _>(reply),

@@ -39,8 +39,6 @@ pub(super) async fn run(node: Weak<RaftNode>) {
         next = now() + TICK_INTERVAL;
         let Some(node) = node.upgrade() else { return };
         let is_idle = activity.is_idle(&node.read_state()) && node.status().quorum;
-        // openraft's timer only starts elections, and contact with the leader is lost before one is due.
-        node.raft.runtime_config().tick(!is_idle);
         node.tick(&mut liveness).await;
         if is_idle {
             next = node.next_tick(IDLE_INTERVAL);

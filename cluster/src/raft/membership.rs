@@ -100,7 +100,7 @@ impl RaftNode {
             }
             return add(wanted.intersection(&outside), state);
         }
-        let removed: BTreeSet<NodeId> = membership.learner_ids().filter(|id| state.is_removed(*id)).collect();
+        let removed: BTreeSet<NodeId> = membership.non_write_voter_ids().filter(|id| state.is_removed(*id)).collect();
         let leaving = if removed.is_empty() { self.surplus_members(metrics, state) } else { removed };
         leaving.iter().for_each(|id| self.tree.progress.lock().forget(*id));
         (!leaving.is_empty()).then_some(ChangeMembers::RemoveNodes(leaving))
@@ -110,7 +110,7 @@ impl RaftNode {
     fn surplus_members(&self, metrics: &Metrics, state: &State) -> BTreeSet<NodeId> {
         let membership = metrics.membership_config.membership();
         let surplus = membership.nodes().count().saturating_sub(self.tree.max_members(state));
-        let mut learners: Vec<NodeId> = membership.learner_ids().filter(|id| *id != metrics.id).collect();
+        let mut learners: Vec<NodeId> = membership.non_write_voter_ids().filter(|id| *id != metrics.id).collect();
         learners.sort_by_key(|id| (!is_ready(*id, metrics, state), *id));
         learners.into_iter().rev().take(surplus.min(MAX_DROPPED)).collect()
     }

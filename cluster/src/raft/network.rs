@@ -14,7 +14,7 @@ use openraft::OptionalSend;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
 use plenary_directory::format::Layout;
@@ -22,7 +22,9 @@ use plenary_directory::model::NodeId;
 
 use super::compaction::install_time;
 use super::config::{ELECTION_MIN, MAX_ROUND_TRIP, SNAPSHOT_CHUNK_TIMEOUT};
-use super::wire::{CHUNK_BYTES, ChunkReply, Kind, MAX_APPEND_SIZE, SnapshotChunk, decode_reply, encode_request};
+use super::wire::{
+    self, AppendReply, CHUNK_BYTES, ChunkReply, Kind, MAX_APPEND_SIZE, SnapshotChunk, decode_reply, encode_request,
+};
 use super::{Rpc, RpcError};
 use crate::store::{SnapshotFile, View};
 use crate::types::{Member, TypeConfig, Vote};
@@ -100,15 +102,12 @@ impl Client {
 
     /// Waits until a member has synced the log that an empty `request` follows. openraft's retry would include newer
     /// entries, which need another sync, so a disk slower than [`APPEND_TIMEOUT`] would never acknowledge anything.
-    async fn await_sync(
-        &self,
-        request: AppendEntriesRequest<TypeConfig>,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, CallError> {
+    async fn await_sync(&self, request: AppendEntriesRequest<TypeConfig>) -> Result<AppendReply, CallError> {
         for _ in 0..SYNC_POLLS {
             match self.call(Kind::Append, &request, APPEND_TIMEOUT).await {
                 Err(RPCError::Network(_)) => {}
                 // The entries have not arrived. That says nothing about the log before them.
-                Ok(AppendEntriesResponse::Conflict) => break,
+                Ok(AppendReply::Conflict) => break,
                 response => return response,
             }
         }
@@ -164,11 +163,9 @@ impl RaftNetworkV2<TypeConfig> for Client {
         &mut self,
         mut request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, CallError> {
-        let kept = entries_that_fit(&request);
-        let cut = kept < request.entries.len();
-        request.entries.truncate(kept);
-        let last = request.entries.last().map(|entry| entry.log_id);
+    ) -> Result<AppendResult<TypeConfig>, CallError> {
+        request.entries.truncate(entries_that_fit(&request));
+        let (previous, last) = (request.prev_log_id, request.entries.last().map(|entry| entry.log_id));
         let deadline = if request.entries.is_empty() { option.hard_ttl().max(ELECTION_MIN) } else { APPEND_TIMEOUT };
         let response = match self.call(Kind::Append, &request, deadline).await {
             Err(RPCError::Network(_)) if last.is_some() => {
@@ -176,13 +173,15 @@ impl RaftNetworkV2<TypeConfig> for Client {
             }
             response => response?,
         };
-        match response {
-            AppendEntriesResponse::Success if cut => Ok(AppendEntriesResponse::PartialSuccess(last)),
-            AppendEntriesResponse::Success
-            | AppendEntriesResponse::PartialSuccess(_)
-            | AppendEntriesResponse::Conflict
-            | AppendEntriesResponse::HigherVote(_) => Ok(response),
-        }
+        Ok(match response {
+            AppendReply::Success => Ok(last.or(previous)),
+            AppendReply::PartialSuccess(accepted) => Ok(accepted),
+            AppendReply::Conflict => {
+                let log_id = previous.ok_or_else(|| NetworkError::from_string("a conflict before the first entry"))?;
+                Err(AppendError::Conflict { log_id, hint: None })
+            }
+            AppendReply::HigherVote(vote) => Err(AppendError::HigherVote(vote)),
+        })
     }
 
     async fn vote(
@@ -190,7 +189,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, CallError> {
-        self.call(Kind::Vote, &request, option.hard_ttl()).await
+        self.call(Kind::Vote, &wire::VoteRequest::from(request), option.hard_ttl()).await
     }
 
     async fn pre_vote(
@@ -198,7 +197,7 @@ impl RaftNetworkV2<TypeConfig> for Client {
         request: VoteRequest<TypeConfig>,
         option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, CallError> {
-        self.call(Kind::PreVote, &request, option.hard_ttl()).await
+        self.call(Kind::PreVote, &wire::VoteRequest::from(request), option.hard_ttl()).await
     }
 
     async fn full_snapshot(

@@ -29,7 +29,7 @@ impl RaftNode {
     pub fn status_with_learners(&self) -> RaftStatus {
         let membership = self.membership();
         let mut learners = self.fed_nodes(&self.read_state(), &membership);
-        learners.extend(membership.membership().learner_ids());
+        learners.extend(membership.membership().non_write_voter_ids());
         RaftStatus {
             voters: membership.voter_ids().collect(),
             learners: learners.into_iter().collect(),

@@ -16,14 +16,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use openraft::entry::EntryPayload;
-use openraft::raft::{VoteRequest, VoteResponse};
+use openraft::raft::VoteResponse;
 use openraft::storage::RaftStateMachine;
 use openraft::vote::RaftLeaderId;
 use plenary_directory::model::{Node, NodeId, NodeStatus, Timestamp};
 use plenary_directory::state::{Command, Proposal, ProposalId, State};
 use serde::{Deserialize, Serialize};
 
-use super::wire::{Kind, decode_reply, encode_request};
+use super::wire::{Kind, VoteRequest, decode_reply, encode_request};
 use super::{Rpc, RpcError};
 use crate::store::{LogStore, StateMachine, Store, StoreError, copy_log};
 use crate::types::{Entry, LogId, Member, StoredMembership, TypeConfig, Vote};
@@ -199,7 +199,7 @@ impl Survivor {
     /// Asks another node whether it is running, and for the end of its log.
     pub async fn ask(&self, rpc: &dyn Rpc, other: &OtherNode, deadline: Duration) -> Answer {
         // A pre-vote has no effect on the other node, and its response contains the end of the log.
-        let question = VoteRequest::<TypeConfig>::new(Vote::new(0, self.id), Some(self.last));
+        let question = VoteRequest { vote: Vote::new(0, self.id), last_log_id: Some(self.last), is_transfer: false };
         let Ok(question) = encode_request(Kind::PreVote, &question) else { return Answer::Silent };
         match rpc.call(other.node, other.control, question, deadline).await {
             Ok(reply) => {

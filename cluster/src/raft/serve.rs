@@ -2,14 +2,13 @@
 
 use bytes::Bytes;
 use futures_util::future::{BoxFuture, FutureExt, join_all};
-use openraft::raft::VoteRequest;
 use plenary_directory::format::Layout;
 use plenary_directory::model::NodeId;
 use plenary_directory::planted;
 use plenary_directory::state::{MembershipStatus, Proposal};
 
 use super::node::RaftNode;
-use super::wire::{Body, Kind, ObserverReport, SnapshotChunk, WireError, encode_reply, split_request};
+use super::wire::{Body, Kind, ObserverReport, SnapshotChunk, VoteRequest, WireError, encode_reply, split_request};
 use crate::runtime::now;
 use crate::types::TypeConfig;
 
@@ -105,12 +104,14 @@ impl RaftNode {
     }
 
     /// Decodes a vote request, but refuses it while this voter still honours the current leader's lease.
-    fn decode_vote_request(&self, body: Body<'_>) -> Result<VoteRequest<TypeConfig>, String> {
-        let request: VoteRequest<TypeConfig> = body.decode().map_err(to_text)?;
-        if self.has_renewed_lease() && !request.leadership_transfer {
+    fn decode_vote_request(&self, body: Body<'_>) -> Result<openraft::raft::VoteRequest<TypeConfig>, String> {
+        let VoteRequest { vote, last_log_id, is_transfer } = body.decode().map_err(to_text)?;
+        if self.has_renewed_lease() && !is_transfer {
             return Err("this voter's lease on the leader has not ended".to_owned());
         }
-        Ok(request)
+        // openraft asks which leader has authorised a transfer, to protect reads that rely on a lease. Ours ask a quorum.
+        let leadership_transfer_from = is_transfer.then(|| self.with_metrics(|metrics| metrics.vote));
+        Ok(openraft::raft::VoteRequest { vote, last_log_id, leadership_transfer_from })
     }
 
     fn note_leader_message(&self) {

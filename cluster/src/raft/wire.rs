@@ -17,7 +17,7 @@ use plenary_directory::model::{NodeId, Timestamp};
 use plenary_directory::state::Applied;
 
 use crate::health::failure_detector::Epochs;
-use crate::types::{SnapshotMeta, Vote};
+use crate::types::{LogId, SnapshotMeta, TypeConfig, Vote};
 
 /// The offset that is added to the format version to get a message's schema byte.
 const SCHEMA_OFFSET: u8 = 1;
@@ -85,6 +85,37 @@ pub(crate) enum WireError {
     Decode(#[from] FormatError),
     #[error("message of {0} bytes is longer than {MAX_BODY_SIZE} bytes")]
     TooLong(usize),
+}
+
+/// A follower's response to an append request.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AppendReply {
+    Success,
+    /// The entries up to this one were accepted.
+    PartialSuccess(Option<LogId>),
+    /// The follower lacks the entry that precedes those of the request.
+    Conflict,
+    HigherVote(Vote),
+}
+
+enum_layout!(AppendReply { 0: Success, 1: PartialSuccess(last), 2: Conflict, 3: HigherVote(vote) });
+
+/// A request for a vote or a pre-vote.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct VoteRequest {
+    pub(crate) vote: Vote,
+    pub(crate) last_log_id: Option<LogId>,
+    /// Whether the leader has asked for this election, so that its lease does not count.
+    pub(crate) is_transfer: bool,
+}
+
+struct_layout!(VoteRequest { vote, last_log_id, is_transfer });
+
+impl From<openraft::raft::VoteRequest<TypeConfig>> for VoteRequest {
+    fn from(request: openraft::raft::VoteRequest<TypeConfig>) -> Self {
+        let is_transfer = request.leadership_transfer_from.is_some();
+        Self { vote: request.vote, last_log_id: request.last_log_id, is_transfer }
+    }
 }
 
 /// A chunk of a snapshot for a follower.

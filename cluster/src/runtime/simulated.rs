@@ -42,6 +42,14 @@ impl openraft::Instant for Instant {
             None => Self(tokio::time::Instant::now()),
         }
     }
+
+    fn checked_add(&self, time: Duration) -> Option<Self> {
+        self.0.checked_add(time).map(Self)
+    }
+
+    fn checked_sub(&self, time: Duration) -> Option<Self> {
+        self.0.checked_sub(time).map(Self)
+    }
 }
 
 impl Instant {

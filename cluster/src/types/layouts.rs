@@ -1,12 +1,11 @@
-//! The layout of openraft's types: log entries, votes, the membership, requests and responses. openraft is an alpha
-//! release whose serde encoding may change; this format doesn't depend on it.
+//! The layout of openraft's types: log entries, votes, the membership, requests and responses. openraft's own serde
+//! encoding changes between releases; this format doesn't depend on it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use openraft::alias::{EntryPayloadOf, LeaderIdOf};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse,
-    VoteRequest, VoteResponse,
+    AppendEntriesRequest, TransferLeaderError, TransferLeaderRequest, TransferLeaderResponse, VoteResponse,
 };
 use plenary_directory::format::examples::Examples;
 use plenary_directory::format::{Decoder, Encoder, FormatError, Layout, enum_layout, struct_layout};
@@ -21,8 +20,6 @@ type LeaderId = LeaderIdOf<TypeConfig>;
 type Membership = openraft::Membership<NodeId, Member>;
 type Payload = EntryPayloadOf<TypeConfig>;
 type AppendReq = AppendEntriesRequest<TypeConfig>;
-type AppendResp = AppendEntriesResponse<TypeConfig>;
-type VoteReq = VoteRequest<TypeConfig>;
 type VoteResp = VoteResponse<TypeConfig>;
 type TransferReq = TransferLeaderRequest<TypeConfig>;
 type TransferError = TransferLeaderError<TypeConfig>;
@@ -33,8 +30,6 @@ struct_layout!(Member { control });
 struct_layout!(Entry as Openraft { log_id, payload });
 enum_layout!(Payload as Openraft { 0: Blank, 1: Normal(proposal), 2: Membership(membership) });
 struct_layout!(AppendReq as Openraft { vote, prev_log_id, entries, leader_commit });
-enum_layout!(AppendResp as Openraft { 0: Success, 1: PartialSuccess(last), 2: Conflict, 3: HigherVote(vote) });
-struct_layout!(VoteReq as Openraft { vote, last_log_id, leadership_transfer });
 struct_layout!(VoteResp as Openraft { vote, vote_granted, last_log_id });
 enum_layout!(TransferError as Openraft { 0: VoteChanged { expected, actual }, 1: LogNotFlushed { expected, actual } });
 

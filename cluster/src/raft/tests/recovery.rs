@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use futures_util::stream::{self, StreamExt};
 use openraft::ChangeMembers;
-use openraft::raft::VoteRequest;
 use openraft::vote::RaftLeaderId;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{Device, ParticipantId, ParticipantStatus, Role, SessionId};
@@ -13,8 +12,8 @@ use tokio::task::JoinSet;
 
 use super::*;
 use crate::raft::compaction::{ENTRIES_KEPT, SNAPSHOT_ENTRIES};
-use crate::raft::wire::{Kind, encode_request};
-use crate::types::{TypeConfig, Vote};
+use crate::raft::wire::{Kind, VoteRequest, encode_request};
+use crate::types::Vote;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leader_failure_interrupts_writes_for_less_than_two_seconds() {
@@ -171,7 +170,8 @@ async fn voter_keeps_its_lease_only_while_the_leader_responds() {
     let ask = async || {
         let vote = voter.with_metrics(|metrics| metrics.vote);
         let later = Vote::new(vote.leader_id.term() + 1, other.id());
-        let request = VoteRequest::<TypeConfig>::new(later, voter.with_metrics(|metrics| metrics.last_applied));
+        let last_log_id = voter.with_metrics(|metrics| metrics.last_applied);
+        let request = VoteRequest { vote: later, last_log_id, is_transfer: false };
         voter.handle(other.id(), encode_request(Kind::PreVote, &request).expect("encodes")).await
     };
     let has_released = |node: &RaftNode| matches!(*node.released_lease.lock(), Some((_, true)));
@@ -205,23 +205,24 @@ async fn interrupted_membership_change_is_completed() {
     let (founder, second) = (Arc::clone(cluster.node(0)), cluster.node(place).id());
     let joint = |node: &RaftNode| node.with_metrics(|metrics| metrics.membership_config.get_joint_config().len() == 2);
 
-    // With two members, maintenance adds no second voter, so only this test changes the membership.
+    // With two members, maintenance adds no second voter, so only this test changes the membership. Adding a voter
+    // would need no joint step.
     cluster.mesh.isolate(second);
     let mut caller = JoinSet::new();
     let raft = founder.raft.clone();
     caller
-        .spawn(async move { raft.change_membership(ChangeMembers::AddVoterIds(BTreeSet::from([second])), true).await });
+        .spawn(async move { raft.change_membership(ChangeMembers::ReplaceAllVoters(BTreeSet::from([second])), true).await });
     wait_until("the change has begun", || joint(&founder)).await;
     caller.shutdown().await;
     cluster.mesh.heal();
 
     let ended = || {
-        founder.with_metrics(|metrics| {
+        cluster.node(place).with_metrics(|metrics| {
             let committed = metrics.committed_membership_config.membership();
-            committed.get_joint_config().len() == 1 && committed.voter_ids().eq([founder.id(), second])
+            committed.get_joint_config().len() == 1 && committed.voter_ids().eq([second])
         })
     };
-    wait_until("two voters and no joint membership", ended).await;
+    wait_until("the new voter and no joint membership", ended).await;
     retry(|| cluster.node(place).propose(None, create(1))).await;
 }
 

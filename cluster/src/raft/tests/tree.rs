@@ -122,8 +122,9 @@ async fn a_fed_node_with_a_vote_from_a_failed_election_follows_again() {
     let fed = cluster.node(FED);
     let vote = Vote::new(fed.status().term + 5, cluster.node(1).id());
     retry(|| async {
-        let last_log_id = fed.with_metrics(|metrics| metrics.last_applied);
-        let response = fed.raft.vote(VoteRequest { vote, last_log_id, leadership_transfer: true }).await;
+        let (last_log_id, leadership_transfer_from) =
+            fed.with_metrics(|metrics| (metrics.last_applied, Some(metrics.vote)));
+        let response = fed.raft.vote(VoteRequest { vote, last_log_id, leadership_transfer_from }).await;
         response.expect("runs").vote_granted.then_some(()).ok_or("refused")
     })
     .await;

@@ -263,7 +263,8 @@ impl RaftNode {
             // snapshot's entries are committed, it applies its own and skips the installation.
             let (vote, leader_commit) = (chunk.vote, meta.last_log_id);
             let commit = AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit };
-            self.raft.append_entries(commit).await.map_err(|error| error.to_string())?;
+            // A newer vote also makes openraft refuse the snapshot.
+            let _ = self.raft.append_entries(commit).await.map_err(|error| error.to_string())?;
         }
         let reply = self.handle_chunk(from, chunk).await?;
         *self.tree.upstream.last_chunk.lock() = Some(now());
