@@ -69,10 +69,20 @@ fn ticks() -> Result<Ticks> {
 
 /// The CPU time of a process in ticks; 0 if it has ended.
 fn ticks_of(pid: u32) -> u64 {
+    user_and_system_ticks(pid, 11)
+}
+
+/// The CPU time of the children that a process has waited for, in ticks.
+pub(crate) fn ticks_of_children(pid: u32) -> u64 {
+    user_and_system_ticks(pid, 13)
+}
+
+/// The sum of two fields of `/proc/PID/stat` (proc_pid_stat(5)), which come this many fields after the name.
+fn user_and_system_ticks(pid: u32, skipped: usize) -> u64 {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
-    // The name in parentheses can contain any characters. User and system time are the 12th and 13th field after it.
+    // The name in parentheses can contain any characters.
     let after = text.rsplit_once(')').map_or("", |(_, after)| after);
-    after.split_whitespace().skip(11).take(2).filter_map(|field| field.parse::<u64>().ok()).sum()
+    after.split_whitespace().skip(skipped).take(2).filter_map(|field| field.parse::<u64>().ok()).sum()
 }
 
 /// CPU load, as fractions of the total time of all cores.

@@ -25,6 +25,7 @@ mod profile;
 mod recording;
 mod report;
 mod scale;
+mod term;
 mod turn;
 
 use anyhow::Result;
@@ -60,6 +61,8 @@ enum Command {
     Placement(media::Placement),
     /// A rush into one lecture, and a change of classes during which a node dies.
     Campus(campus::Campus),
+    /// What a term of classes with weekly faults leaves in memory and storage, and whether any of it is missing.
+    Term(term::Term),
     /// Memory, join time and catch-up time of a node whose cluster has up to a million participants.
     Million(million::Million),
     /// Message delivery in a large room, the data that latecomers load, and a flooding client.
@@ -112,6 +115,7 @@ fn main() -> ExitCode {
         Command::Scale(scale) => scale.run(),
         Command::Placement(placement) => placement.run(),
         Command::Campus(campus) => block_on(campus.run()),
+        Command::Term(term) => block_on(term.run()),
         Command::Million(million) => million.run(),
         Command::Chat(chat) => block_on(chat.run()),
         Command::History(history) => block_on(history.run()),
