@@ -6,7 +6,7 @@ use std::time::Duration;
 use plenary_cluster::raft::{RaftNode, Registration};
 use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::state::Command;
+use plenary_directory::state::{Command, Rejection};
 use tokio_util::sync::CancellationToken;
 
 use super::advertised::Advertised;
@@ -17,6 +17,9 @@ const REGISTER_RETRY: Duration = Duration::from_millis(200);
 
 /// The delay before a failed announcement of names or addresses is repeated.
 const ANNOUNCE_RETRY: Duration = Duration::from_secs(1);
+
+/// The response to the registration of a node that is no longer a member.
+const REMOVED: ProposeError = ProposeError::Rejected(Rejection::NodeNotCurrent);
 
 /// Registers at startup, and again whenever the cluster has declared the node down. Also announces changes of address
 /// and host name.
@@ -36,17 +39,10 @@ impl Registrar {
         let (mut revisions, mut moves) = (self.directory.changes().watch(Topic::Nodes), self.advertised.changes());
         loop {
             if self.directory.must_register() {
-                tracing::warn!("the cluster declared this node down; registering again");
-                tokio::select! {
-                    biased;
-                    () = cancelled.cancelled() => return Ok(()),
-                    // A removal begins by declaring the node down. It then stops in order, and not with a rejection.
-                    () = self.directory.removed() => {
-                        cancelled.cancelled().await;
-                        return Ok(());
-                    }
-                    registered = self.register() => registered?,
-                }
+                let Some(registered) = cancelled.run_until_cancelled(self.register_again()).await else {
+                    return Ok(());
+                };
+                registered?;
             }
             if self.must_announce_host() {
                 tokio::select! {
@@ -69,6 +65,23 @@ impl Registrar {
                 changed = moves.changed() => if changed.is_err() { return Ok(()) },
             }
         }
+    }
+
+    /// A removed node looks like one that was declared down. It never returns from here, since
+    /// [`Removals`](super::removal::Removals) stops it in order.
+    async fn register_again(&self) -> anyhow::Result<()> {
+        if !self.directory.read_local().is_removed(self.directory.id()) {
+            tracing::warn!("the cluster declared this node down; registering again");
+            let registered = tokio::select! {
+                registered = self.register() => registered,
+                () = self.directory.removed() => Err(REMOVED),
+            };
+            // The leader can reject the registration before this node has applied its removal.
+            if registered != Err(REMOVED) {
+                return Ok(registered?);
+            }
+        }
+        std::future::pending().await
     }
 
     /// Returns the command that updates this node's addresses and host names in the directory, if they are outdated.
@@ -104,7 +117,7 @@ impl Registrar {
     }
 
     /// Retries until a leader has committed the registration.
-    pub(crate) async fn register(&self) -> anyhow::Result<()> {
+    pub(crate) async fn register(&self) -> Result<(), ProposeError> {
         self.log_new_addresses();
         loop {
             let (addresses, _) = self.advertised.current();
@@ -115,7 +128,7 @@ impl Registrar {
                 }
                 // Retry silently, since `Connectivity` logs the cause.
                 Err(ProposeError::Unavailable { .. }) => tokio::time::sleep(REGISTER_RETRY).await,
-                Err(error) => return Err(error.into()),
+                Err(error) => return Err(error),
             }
         }
     }
