@@ -93,7 +93,7 @@ impl Node {
         let storage = parts.start_storage(&mut tasks, state_at_start)?;
         let archives = parts.start_archives(&mut tasks, &storage);
         parts.start_notifications(&mut tasks, &archives)?;
-        parts.start_recorder(&mut tasks, &storage);
+        parts.start_recorder(&mut tasks, &storage, &archives);
         #[cfg(feature = "speech")]
         parts.start_captioner(&mut tasks);
         parts.start_service_checks(&mut tasks);

@@ -61,7 +61,7 @@ use self::findings::Findings;
 use self::jobs::Jobs;
 use self::summary::Summary;
 use self::verifier::Verifier;
-pub(crate) use backend::{Backend, check_room};
+pub(crate) use backend::{Backend, check_room, check_room_in_reserve};
 pub(crate) use bucket::{Clients as BucketClients, describe};
 pub(crate) use jobs::{Amount, Job, JobRequest, JobStatus};
 pub(crate) use replicator::{Rates, Replicator};

@@ -12,6 +12,7 @@
 
 mod binary;
 pub mod bot;
+mod bucket;
 pub mod bystanders;
 pub mod cgroup;
 pub mod chaos;
@@ -41,6 +42,7 @@ mod turn;
 mod wait;
 
 pub use binary::plenary;
+pub use bucket::Bucket;
 pub use clip::{clip, opus_packets};
 pub use clock::now;
 pub use cluster::{Cluster, Meeting};

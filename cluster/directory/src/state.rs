@@ -271,6 +271,10 @@ macro_rules! for_each_table {
             46 since 2: absences: Table<(MeetingId, ParticipantId), Arc<[Absence]>> => deleted_with(participants),
             /// Recorded parts that can't be played, because no node with a copy was reachable.
             47 since 2: missing_parts: Table<((MeetingId, RecordingId), u32), ()> => deleted_with(recordings),
+            /// Recorded parts that are not stored, by their times, with the node whose spool has them; `None` if lost.
+            48 since 6: unstored_parts: Table<((MeetingId, RecordingId), (u64, u64)), Option<NodeId>> => deleted_with(recordings),
+            /// For each former assignment of a recording, the time in it at which the assignment ended.
+            49 since 6: recording_handovers: Table<((MeetingId, RecordingId), u64), u64> => deleted_with(recordings),
             /// The consents that were valid during each recording.
             53 since 3: proofs_of_consent: Table<((MeetingId, RecordingId), ParticipantId), Arc<ProofOfConsent>> => deleted_with(recordings),
             60 since 2: webhooks: Table<(TenantId, WebhookId), Arc<Webhook>> => kept,

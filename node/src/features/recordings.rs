@@ -6,6 +6,7 @@
 //! assign    the leader assigns each recording to a node, and reassigns it when that node fails or is about to stop
 //! capture   tap ─► frames ─► a part every few seconds ─► parts: into the storage, then into the directory
 //!           whiteboard: the directory's shown whiteboard ─► lines of a timeline, in the same parts
+//! unspool   parts that could not be stored wait in the spool, on this node's disk ─► storage
 //! finish    after the end: removes erased people and joins the indexes of the parts; then the recording is playable
 //! complete  when the nodes with missing parts are back: has the recording finished again
 //! join      when it is complete: copies the parts into one object, so that their records leave memory
@@ -23,8 +24,10 @@ mod compose;
 mod finish;
 mod join;
 mod parts;
+mod spool;
 #[cfg(test)]
 pub(super) mod testing;
+mod unspool;
 mod whiteboard;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,6 +47,7 @@ use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::compose::trial;
+use self::spool::Spool;
 use crate::config::{self, Config};
 use crate::ticks;
 use crate::workers::tap::Taps;
@@ -54,8 +58,9 @@ const TICK: Duration = Duration::from_millis(200);
 /// How soon to try again when the cluster does not respond.
 const RETRY: Duration = Duration::from_millis(500);
 
-/// The memory limit for parts waiting to be stored, in KiB. Two cores record this much data in about a minute.
-const WAITING_KIB: usize = 512 * 1024;
+/// The memory limit for parts on their way to the storage or the spool, in KiB. Two cores record this much data in about
+/// 15 seconds.
+const WAITING_KIB: usize = 128 * 1024;
 
 /// How many recordings are finished concurrently. Hundreds may be waiting after nodes come back, and each takes a few
 /// megabytes of memory.
@@ -68,6 +73,9 @@ pub(crate) struct Settings {
     pub(crate) height: u16,
     /// How long an ended recording waits for unreadable parts before it becomes playable without them.
     pub(crate) wait: Duration,
+    /// The folder for parts that can't be stored yet, and its limit in bytes.
+    pub(crate) spool: PathBuf,
+    pub(crate) spool_bytes: u64,
     /// Whether each recording gets a composite video.
     pub(crate) composes: bool,
     /// How many days recordings are kept, unless their meeting overrides it; `None` for as long as the meeting.
@@ -83,10 +91,12 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn from_config(config: &Config) -> Self {
-        let config::Recording { camera_height, compose, keep_days, wait_seconds } = config.recording;
+        let config::Recording { camera_height, compose, keep_days, wait_seconds, spool_mb } = config.recording;
         Self {
             height: camera_height,
             wait: Duration::from_secs(wait_seconds.into()),
+            spool: config.storage_parent().join("spool"),
+            spool_bytes: u64::from(spool_mb) * 1_000_000,
             composes: compose,
             kept_days: (keep_days > 0).then_some(keep_days),
             quota: config.storage.quota(),
@@ -107,6 +117,7 @@ pub(crate) struct Recorder {
     pub(crate) settings: Settings,
     /// Limits the memory of parts that are waiting to be stored.
     waiting: Arc<Semaphore>,
+    spool: Spool,
     /// Limits how many recordings are finished or joined concurrently.
     finishing: Semaphore,
 }
@@ -129,14 +140,16 @@ impl Recorder {
         settings: Settings,
     ) -> Self {
         let (waiting, finishing) = (Arc::new(Semaphore::new(WAITING_KIB)), Semaphore::new(MAX_CONCURRENT_FINISHES));
-        Self { node, directory, clock, taps, storage, settings, waiting, finishing }
+        let spool = Spool::open(settings.spool.clone(), settings.spool_bytes);
+        Self { node, directory, clock, taps, storage, settings, waiting, spool, finishing }
     }
 
-    /// Runs until cancelled, then stores the media recorded so far.
+    /// Runs until cancelled, then stores or spools the media recorded so far.
     pub(crate) async fn run(self, cancelled: CancellationToken) {
         let this = Arc::new(self);
         tokio::join!(
             this.record(&cancelled),
+            cancelled.run_until_cancelled(this.empty_spool()),
             cancelled.run_until_cancelled(this.lead()),
             cancelled.run_until_cancelled(this.complete_recordings()),
             cancelled.run_until_cancelled(this.join_recordings()),

@@ -40,6 +40,9 @@ fn obstacle(state: &State, me: &Node, voters: &[NodeId]) -> Option<String> {
     if let Some(removed) = voters.iter().find(|voter| state.is_removed(**voter)) {
         return Some(format!("the removed node {removed} to lose its vote"));
     }
+    if state.all_spooled_parts().any(|(_, _, node)| node == me.id) {
+        return Some("the storage to accept the recorded segments in this node's spool".to_owned());
+    }
     let is_only_here = |object: &StoredObject| {
         let holders = object.place.nodes();
         holders.contains(&me.id) && !others().any(|node| holders.contains(&node.id))

@@ -244,10 +244,11 @@ impl Parts {
     }
 
     /// Records the meetings that the directory assigns to this node.
-    pub(super) fn start_recorder(&self, tasks: &mut Tasks, storage: &ObjectStorage) {
+    pub(super) fn start_recorder(&self, tasks: &mut Tasks, storage: &ObjectStorage, archives: &Arc<dyn Directory>) {
         let (taps, storage) = (Taps::new(self.workers.mailboxes()), Arc::new(storage.clone()));
         let settings = recordings::Settings::from_config(&self.config);
-        let recorder = Recorder::new(self.id(), self.directory(), self.raft.agreed_clock(), taps, storage, settings);
+        let recorder =
+            Recorder::new(self.id(), Arc::clone(archives), self.raft.agreed_clock(), taps, storage, settings);
         tasks.spawn("recordings", |cancelled| recorder.run(cancelled));
     }
 

@@ -358,9 +358,18 @@ impl Drop for BackendWriter {
 
 /// Whether `size` more bytes fit on the disk of a folder while leaving the reserve free.
 pub(crate) fn check_room(folder: &Path, size: u64) -> Result<(), Fault> {
+    check_room_above(folder, size, |reserve| reserve)
+}
+
+/// Like [`check_room`], for data that would be lost otherwise. It may use half of the reserved space.
+pub(crate) fn check_room_in_reserve(folder: &Path, size: u64) -> Result<(), Fault> {
+    check_room_above(folder, size, |reserve| reserve / 2)
+}
+
+fn check_room_above(folder: &Path, size: u64, kept_of: fn(u64) -> u64) -> Result<(), Fault> {
     let found = statvfs(folder).map_err(|error| Fault::failed(format!("{}: {error}", folder.display())))?;
     let (free, all) = (found.f_bavail * found.f_frsize, found.f_blocks * found.f_frsize);
-    let kept = RESERVED_SPACE.min(all / SMALL_DISK_DIVISOR);
+    let kept = kept_of(RESERVED_SPACE.min(all / SMALL_DISK_DIVISOR));
     let has_room = free.checked_sub(size).is_some_and(|left| left >= kept);
     if has_room { Ok(()) } else { Err(Fault::Full { folder: folder.display().to_string() }) }
 }

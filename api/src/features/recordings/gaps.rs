@@ -1,13 +1,13 @@
 //! The gaps in a recording, and their causes.
 
-use plenary_directory::model::{RecordedPart, Recording};
+use plenary_directory::model::Recording;
 use plenary_directory::state::State;
 use plenary_recording::{RecordingIndex, Span};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-/// Why a recorded part cannot be played. `lost`: the nodes that stored it have left the cluster. `unavailable`: those
-/// nodes are offline, and the part is added when they return.
+/// Why a recorded part cannot be played. `lost`: it could not be stored, or the nodes that stored it have left the
+/// cluster. `unavailable`: those nodes are offline, and the part is added when they return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum MissingReason {
@@ -25,20 +25,21 @@ pub(super) struct Gap {
 
 /// Why parts of a recording are missing, if any are. `Unavailable` takes precedence over `Lost`.
 pub(crate) fn missing(state: &State, recording: &Recording) -> Option<MissingReason> {
-    state.missing_parts(recording).map(|(_, part)| reason(state, recording, part)).max()
+    missing_spans(state, recording).map(|(_, reason)| reason).max()
 }
 
-fn reason(state: &State, recording: &Recording, part: &RecordedPart) -> MissingReason {
-    if state.is_lost(recording, part) { MissingReason::Lost } else { MissingReason::Unavailable }
+fn missing_spans(state: &State, recording: &Recording) -> impl Iterator<Item = (Span, MissingReason)> {
+    let unreadable = state.missing_parts(recording).map(move |(_, part)| {
+        let reason = if state.is_lost(recording, part) { MissingReason::Lost } else { MissingReason::Unavailable };
+        (part.start_ms..part.end_ms, reason)
+    });
+    let unstored = state.lost_times(recording).map(|time| (time, MissingReason::Lost));
+    unreadable.chain(unstored).map(|(time, reason)| (Span { start_ms: time.start, end_ms: time.end }, reason))
 }
 
 /// The recording's full time range, including missing parts, and its gaps.
 pub(crate) fn timeline(state: &State, recording: &Recording, index: &RecordingIndex) -> (Span, Vec<Gap>) {
-    let missing = state.missing_parts(recording).map(|(_, part)| {
-        let span = Span { start_ms: part.start_ms, end_ms: part.end_ms };
-        (span, reason(state, recording, part))
-    });
-    let mut missing: Vec<(Span, MissingReason)> = missing.collect();
+    let mut missing: Vec<(Span, MissingReason)> = missing_spans(state, recording).collect();
     missing.sort_by_key(|(span, _)| span.start_ms);
     add_missing(index.span(), index.gaps(), &missing)
 }

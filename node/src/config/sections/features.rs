@@ -44,11 +44,13 @@ pub struct Recording {
     pub keep_days: u32,
     /// Seconds to wait for offline nodes before a recording becomes playable without the parts stored on them.
     pub wait_seconds: u32,
+    /// Megabytes of this node's disk for the parts that can't be stored yet.
+    pub spool_mb: u32,
 }
 
 impl Default for Recording {
     fn default() -> Self {
-        Self { camera_height: 720, compose: true, keep_days: 0, wait_seconds: 300 }
+        Self { camera_height: 720, compose: true, keep_days: 0, wait_seconds: 300, spool_mb: 20_000 }
     }
 }
 

@@ -9,7 +9,7 @@ use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, So
 use plenary_directory::state::{RecordingCommand, State};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartWriter, TrackInfo, WhiteboardWriter};
-use tokio::time::{MissedTickBehavior, interval};
+use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::assign::successor;
@@ -25,6 +25,9 @@ const LARGEST_PART: usize = 32 << 20;
 
 /// How often keyframes are requested: players can only seek to keyframes, and publishers send them only on request.
 const KEYFRAMES_AFTER_MS: u64 = 15_000;
+
+/// How long a handover waits until the spooled parts are listed. Nothing is recorded meanwhile.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A room that is being recorded.
 struct Capture {
@@ -63,7 +66,7 @@ impl Recorder {
         let tap = self.taps.open(recording.room.unwrap_or(meeting.room));
         let mut capture = Capture::new(tap, now(), Duration::from_millis(age_ms));
         capture.is_paused = recording.status == RecordingStatus::Paused;
-        let (sender, parts) = self.queue_parts();
+        let (sender, parts) = self.queue_parts(task);
         tracing::info!(recording = %task.recording, meeting = %task.meeting, "this node records a meeting");
         let recorded = async move {
             let end = self.follow(task, &mut capture, &sender, cancelled).await;
@@ -72,6 +75,8 @@ impl Recorder {
         };
         let (end, ()) = tokio::join!(recorded, self.store_parts(task, parts));
         if end == End::Leaving {
+            // The next node must not finish the recording without the last parts.
+            drop(timeout(LISTING_TIMEOUT, self.list_spooled_parts()).await);
             self.hand_over(task).await;
         }
     }

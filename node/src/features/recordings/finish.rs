@@ -27,7 +27,7 @@ const INDEX_BYTES: u64 = 64 * 1024;
 const MAX_CONCURRENT_READS: usize = 16;
 
 /// The problem shown to hosts while no part is readable.
-const OFFLINE: &str = "the nodes that have it are offline";
+pub(super) const OFFLINE: &str = "the nodes that have it are offline";
 
 /// The delay between attempts stops growing after this many attempts.
 const MAX_BACKOFF_STEPS: u32 = 60;
@@ -56,8 +56,10 @@ enum Part {
 impl Recorder {
     /// Retries until the recording is playable, or no longer assigned to this node.
     pub(super) async fn finish(&self, task: Task) {
-        let begun = Instant::now();
+        let mut begun = None;
         for attempt in 1.. {
+            self.until_unspooled(task).await;
+            let begun = *begun.get_or_insert_with(Instant::now);
             let turn = self.finishing.acquire().await;
             let state = self.directory.read_local();
             // Check the state first: an earlier attempt may have succeeded although its response was lost.
@@ -66,8 +68,8 @@ impl Recorder {
             let waits = begun.elapsed() < self.settings.wait;
             match self.try_finish(task, &state, recording, waits).await {
                 Ok(()) => return,
-                // The state may have changed meanwhile: another person has to be erased, or the recording was
-                // reassigned.
+                // The state may have changed meanwhile: another person has to be erased, a part was spooled, or the
+                // recording was reassigned.
                 Err(FinishError::Rejected(Rejection::RecordChanged)) => {}
                 Err(FinishError::Rejected(rejection)) => {
                     return tracing::info!(%rejection, recording = %task.recording, "could not finish a recording");
@@ -102,7 +104,16 @@ impl Recorder {
         // Read the state again, to include the parts that were just replaced.
         let state = self.directory.read_local();
         let Some(recording) = task.find(&state) else { return Ok(()) };
-        let parts = self.read_indexes(&state, recording, missing, waits).await?;
+        let mut parts = self.read_indexes(&state, recording, missing.clone(), waits).await?;
+        let is_missing_in_bucket = |part: &Part| {
+            let Part::Missing(number) = part else { return false };
+            let object = state.part(recording, *number).and_then(|part| state.object(task.meeting, part.file));
+            object.is_some_and(|object| object.place == ObjectPlace::Bucket)
+        };
+        // If the bucket has returned some parts, its outage may have ended during this attempt.
+        if parts.iter().any(is_missing_in_bucket) && parts.iter().any(|part| matches!(part, Part::Intact(_))) {
+            parts = self.read_indexes(&state, recording, missing, waits).await?;
+        }
         let (mut indexes, mut missing, mut is_damaged) = (Vec::new(), Vec::new(), false);
         for part in parts {
             match part {
@@ -113,20 +124,19 @@ impl Recorder {
         }
         let index = RecordingIndex::join(indexes);
         let absent = || missing.iter().filter_map(|number| state.part(recording, *number));
+        let lost_until_ms = state.lost_times(recording).map(|time| time.end).max();
         if index.is_empty() {
             if absent().any(|part| !state.is_lost(recording, part)) {
-                self.report_problem(task, recording, Some(OFFLINE)).await;
+                self.report(task, Some(OFFLINE)).await;
                 return Err(StorageError::Unavailable(OFFLINE.to_owned()).into());
             }
             let nothing = "no participant who agreed to be recorded sent audio or video";
-            let is_complete = !is_damaged && missing.is_empty();
-            self.fail(task, if is_complete { nothing } else { "everything that was stored is lost" }).await;
-            return Ok(());
+            let is_complete = !is_damaged && missing.is_empty() && lost_until_ms.is_none();
+            return self.fail(task, if is_complete { nothing } else { "everything that was stored is lost" }).await;
         }
-        if recording.problem.as_deref() == Some(OFFLINE) {
-            self.report_problem(task, recording, None).await;
-        }
-        let duration_ms = absent().map(|part| part.end_ms).chain([index.span().end_ms]).max().unwrap_or_default();
+        self.report(task, None).await;
+        let ends = absent().map(|part| part.end_ms).chain(lost_until_ms);
+        let duration_ms = ends.fold(index.span().end_ms, u64::max);
         let command = RecordingCommand::Finish {
             meeting: task.meeting,
             recording: task.recording,
@@ -154,23 +164,11 @@ impl Recorder {
         Some(days)
     }
 
-    /// Sets or clears the message that tells hosts why the recording is not playable yet.
-    async fn report_problem(&self, task: Task, recording: &Recording, problem: Option<&str>) {
-        if recording.problem.as_deref() != problem {
-            let Task { meeting, recording, epoch } = task;
-            let report = RecordingCommand::Report { meeting, recording, epoch, problem: problem.map(str::to_owned) };
-            // Ignore a rejection, which means that the task is no longer assigned to this node.
-            let _ = self.propose(task, report).await;
-        }
-    }
-
-    async fn fail(&self, task: Task, problem: &str) {
+    async fn fail(&self, task: Task, problem: &str) -> Result<(), FinishError> {
         let Task { meeting, recording, epoch } = task;
         let (kept_days, problem) = (self.kept_days(task), problem.to_owned());
         let command = RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days };
-        if let Err(rejection) = self.propose(task, command).await {
-            tracing::info!(%rejection, %recording, "could not finish a recording");
-        }
+        self.propose(task, command).await.map_err(FinishError::Rejected)
     }
 
     /// Reads the indexes of all parts that are not in `missing`.

@@ -203,6 +203,8 @@ impl World {
         Settings {
             height: 720,
             wait: Duration::from_millis(50),
+            spool: self.folder.path().join("spool"),
+            spool_bytes: 1 << 20,
             composes: true,
             kept_days: None,
             quota: StorageQuota::default(),
@@ -238,8 +240,8 @@ pub(super) fn speech(number: u64, start: std::time::Instant) -> Packet {
     }
 }
 
-/// The content of a part in which these people speak.
-fn part(times: &Range<u64>, speakers: &[u128]) -> Vec<u8> {
+/// A part in which these people speak.
+pub(super) fn spoken(times: &Range<u64>, speakers: &[u128]) -> PartWriter {
     let (mut writer, start) = (PartWriter::new(times.start), Instant::now().into_std());
     for speaker in speakers {
         let track = TrackInfo { participant: participant(*speaker), source: Source::Microphone };
@@ -248,7 +250,7 @@ fn part(times: &Range<u64>, speakers: &[u128]) -> Vec<u8> {
             depacketizer.push(&speech(number, start)).iter().for_each(|frame| writer.push(track, frame));
         }
     }
-    writer.finish(times.end).0
+    writer
 }
 
 impl World {
@@ -265,7 +267,7 @@ impl World {
         speakers: &[u128],
         place: Option<ObjectPlace>,
     ) -> ObjectId {
-        let content = Bytes::from(part(&times, speakers));
+        let content = Bytes::from(spoken(&times, speakers).finish(times.end).0);
         let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
         let stored = self.storage.write(stream::once(async { Ok(content) }).boxed(), None).await.expect("stored");
         let object = Arc::new(StoredObject { place: place.unwrap_or(ObjectPlace::Bucket), ..stored });

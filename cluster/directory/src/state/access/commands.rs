@@ -241,6 +241,8 @@ impl Command {
                 | RecordingCommand::Stop { .. }
                 | RecordingCommand::Assign { .. }
                 | RecordingCommand::AddPart { .. }
+                | RecordingCommand::SpoolPart { .. }
+                | RecordingCommand::LosePart { .. }
                 | RecordingCommand::Report { .. }
                 | RecordingCommand::ReplacePart { .. }
                 | RecordingCommand::Finish { .. }

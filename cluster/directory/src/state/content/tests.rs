@@ -161,6 +161,8 @@ impl Scenario {
         self.run(recordings::answer(1, 2, true));
         self.log.assign_recorder(1);
         (0..2).for_each(|part| self.run(recordings::any_command(1, 1, part, 9, true)));
+        self.log.assign_recorder(1);
+        self.run(recordings::any_command(1, 1, 3, 27, true));
         self.log.stop_recording(1);
         let mut finish = recordings::any_command(1, 1, 2, 13, false);
         if let Command::Recording(RecordingCommand::Finish { missing: parts, .. }) = &mut finish {

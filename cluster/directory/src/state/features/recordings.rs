@@ -2,8 +2,8 @@
 //!
 //! Hosts start and stop recordings. Each recording is assigned to a node ([`Assignment`](crate::model::Assignment)),
 //! and reassigned if that node fails. The node stores the media in parts, and processes them for playback when the
-//! recording ends ([`parts`]). Parts on offline nodes are added later ([`missing`]). Finally the parts are copied into
-//! one object ([`joining`]).
+//! recording ends ([`parts`]). Parts that can't be stored yet wait on its disk ([`spool`]), and parts on offline nodes
+//! are added later ([`missing`]). Finally the parts are copied into one object ([`joining`]).
 //!
 //! A recording is deleted with its meeting, when it expires, or at a host's request, but never while it is held.
 //! Individual participants can be erased from it ([`erasure`]).
@@ -21,6 +21,7 @@ mod missing;
 mod parts;
 pub(crate) mod rejection;
 pub(crate) mod shares;
+mod spool;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -142,12 +143,24 @@ impl State {
             RecordingCommand::Assign { meeting, recording, expected, node } => {
                 let recording = self.existing_recording(*meeting, *recording)?;
                 let recorder = Some(self.assign(recording.recorder, *expected, *node)?);
+                self.note_handover(&recording);
                 self.put_recording(Recording { recorder, ..recording });
                 Ok(Applied::Done)
             }
             RecordingCommand::AddPart { meeting, recording, epoch, part, object, quota } => {
-                let recording = self.assigned_recording(*meeting, *recording, *epoch)?;
+                let recording = match self.recording(*meeting, *recording) {
+                    Some(one) if self.is_spooled(one, &(part.start_ms..part.end_ms)) => one.clone(),
+                    _ => self.assigned_recording(*meeting, *recording, *epoch)?,
+                };
                 self.add_recorded_part(recording, *part, object, *quota)
+            }
+            RecordingCommand::SpoolPart { meeting, recording, epoch, start_ms, end_ms, node } => {
+                let recording = self.existing_recording(*meeting, *recording)?;
+                self.spool_part(recording, *epoch, &(*start_ms..*end_ms), *node)
+            }
+            RecordingCommand::LosePart { meeting, recording, epoch, start_ms, end_ms } => {
+                let recording = self.existing_recording(*meeting, *recording)?;
+                self.lose_part(recording, *epoch, &(*start_ms..*end_ms))
             }
             RecordingCommand::Report { meeting, recording, epoch, problem } => {
                 let recording = self.assigned_recording(*meeting, *recording, *epoch)?;
@@ -242,10 +255,11 @@ impl State {
         if is_current { Ok(recording) } else { Err(Rejection::AssignmentNotCurrent) }
     }
 
-    /// Returns the recording if it is being processed and its current assignment has this `epoch`.
+    /// Returns the recording if it is being processed, none of its parts waits, and its assignment has this `epoch`.
     fn processed_recording(&self, meeting: MeetingId, id: RecordingId, epoch: u64) -> Result<Recording, Rejection> {
         let recording = self.assigned_recording(meeting, id, epoch)?;
-        if recording.needs_processing() { Ok(recording) } else { Err(Rejection::RecordChanged) }
+        let is_due = recording.needs_processing() && self.spooled_parts(&recording).next().is_none();
+        if is_due { Ok(recording) } else { Err(Rejection::RecordChanged) }
     }
 
     fn start_recording(
@@ -460,6 +474,7 @@ impl State {
     pub(crate) fn delete_recording(&mut self, recording: &Recording) {
         let (meeting, id) = (recording.meeting, recording.id);
         self.remove_recorded_media(recording);
+        self.remove_unstored_parts(recording);
         self.remove_erasures(recording, |_| true);
         self.remove_proofs(recording);
         self.recording_shares.remove(&(meeting, id));

@@ -55,6 +55,26 @@ pub enum RecordingCommand {
         object: Arc<StoredObject>,
         quota: StorageQuota,
     },
+    /// Lists a part that waits in the spool of `node`, so that the recording waits for it. Rejected with
+    /// [`Rejection::AlreadyExists`] if the part is stored or lost.
+    SpoolPart {
+        meeting: MeetingId,
+        recording: RecordingId,
+        /// The assignment under which the part was recorded.
+        epoch: u64,
+        start_ms: u64,
+        end_ms: u64,
+        node: NodeId,
+    },
+    /// Records that a part will never be stored.
+    LosePart {
+        meeting: MeetingId,
+        recording: RecordingId,
+        /// As in [`Self::SpoolPart`]; ignored for a part that is listed.
+        epoch: u64,
+        start_ms: u64,
+        end_ms: u64,
+    },
     /// Sets or clears the recording's error message.
     Report {
         meeting: MeetingId,
@@ -172,6 +192,8 @@ enum_layout!(RecordingCommand {
     14 since 2: DeleteExpired,
     15 since 2: Complete { meeting, recording },
     16 since 3: JoinParts { meeting, recording, joined },
+    30 since 6: SpoolPart { meeting, recording, epoch, start_ms, end_ms, node },
+    31 since 6: LosePart { meeting, recording, epoch, start_ms, end_ms },
 });
 
 impl FeatureCommand for RecordingCommand {
@@ -183,6 +205,8 @@ impl FeatureCommand for RecordingCommand {
             | Self::Stop { meeting, .. }
             | Self::Assign { meeting, .. }
             | Self::AddPart { meeting, .. }
+            | Self::SpoolPart { meeting, .. }
+            | Self::LosePart { meeting, .. }
             | Self::Report { meeting, .. }
             | Self::ReplacePart { meeting, .. }
             | Self::Finish { meeting, .. }
@@ -219,6 +243,8 @@ impl FeatureCommand for RecordingCommand {
             Self::Delete { meeting, .. } => Properties::audited_in("recording.delete", *meeting).frees_space(),
             Self::AddPart { .. } => Properties::default(),
             Self::Assign { .. }
+            | Self::SpoolPart { .. }
+            | Self::LosePart { .. }
             | Self::Report { .. }
             | Self::ReplacePart { .. }
             | Self::Finish { .. }

@@ -9,6 +9,8 @@ tables!(Recordings {
     recordings in memory => (|_, one| one.started_by.into_iter().collect()),
     recorded_parts => nobody,
     missing_parts => nobody,
+    unstored_parts => nobody,
+    recording_handovers => nobody,
     recording_erasures => (|(_, who), ()| vec![*who]),
     proofs_of_consent => (|(_, who), _| vec![*who]),
 });

@@ -37,6 +37,7 @@ impl State {
             || self.recording_erasures.keys().any(|(recording, _)| !is_known(recording))
             || self.proofs_of_consent.keys().any(|(recording, _)| !is_known(recording));
         ensure(!has_orphan, || "parts, erasures and proofs of consent belong to existing recordings".to_owned())?;
+        self.check_spooled_parts()?;
         let is_part = self.missing_parts.keys().all(|key| self.recorded_parts.contains_key(key));
         ensure(is_part, || "missing parts are on record".to_owned())?;
         let has_stranger = self.consents.keys().any(|key| !self.participants.contains_key(key));

@@ -46,6 +46,7 @@ impl State {
         }
         self.check_recorded_storage(recording.meeting, object.size, quota)?;
         self.put_recorded_object(&recording, part.file, object)?;
+        self.unspool_part(&recording, &(part.start_ms..part.end_ms));
         let number = self.parts(&recording).next_back().map_or(0, |(last, _)| last + 1);
         let part = RecordedPart { size: object.size, end_ms: part.end_ms.max(part.start_ms), ..part };
         self.recorded_parts.insert(((recording.meeting, recording.id), number), part);

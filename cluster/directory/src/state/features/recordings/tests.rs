@@ -2,6 +2,7 @@
 
 mod joining;
 mod missing;
+mod spool;
 mod webhook_events;
 
 use proptest::prelude::*;
@@ -114,6 +115,14 @@ pub(crate) fn any_command(m: u128, n: u128, p: u128, what: u8, yes: bool) -> Com
                 Some(crate::state::JoinedParts { first: 0, last: u32::from(yes), file: file(number + 300), object });
             RecordingCommand::JoinParts { meeting, recording, joined }
         }
+        26 | 27 => {
+            let (RecordedPart { start_ms, end_ms, .. }, node) = (part(number), NodeId::new(1));
+            if what == 26 {
+                RecordingCommand::SpoolPart { meeting, recording, epoch, start_ms, end_ms, node }
+            } else {
+                RecordingCommand::LosePart { meeting, recording, epoch, start_ms, end_ms }
+            }
+        }
         _ => return answer(m, p, yes),
     })
 }
@@ -124,6 +133,8 @@ pub(crate) fn with_epoch(command: &mut RecordingCommand, state: &State) {
     if let RecordingCommand::Assign { meeting, recording, expected, .. } = command {
         *expected = current(*meeting, *recording);
     } else if let RecordingCommand::AddPart { meeting, recording, epoch, .. }
+    | RecordingCommand::SpoolPart { meeting, recording, epoch, .. }
+    | RecordingCommand::LosePart { meeting, recording, epoch, .. }
     | RecordingCommand::Report { meeting, recording, epoch, .. }
     | RecordingCommand::ReplacePart { meeting, recording, epoch, .. }
     | RecordingCommand::Finish { meeting, recording, epoch, .. }
@@ -235,8 +246,8 @@ proptest! {
     /// Runs random recording commands, and checks the invariants after each one.
     #[test]
     fn random_commands_about_recordings_keep_records_that_can_be_stored(
-        steps in prop::collection::vec((0..4_u128, 1..4_u128, 0..25_u8, any::<bool>()), 1..80),
-        version in 2..=3_u8,
+        steps in prop::collection::vec((0..4_u128, 1..4_u128, 0..28_u8, any::<bool>()), 1..80),
+        version in prop::sample::select(vec![2_u8, 3, 6]),
     ) {
         let mut log = Log::to_record(3);
         log.run(Command::SetClusterVersion { version });

@@ -137,7 +137,7 @@ impl World {
         let mut part = writers(std::slice::from_ref(&(0..4_500)), &[camera]).remove(0).1;
         part.take_whiteboards(&mut node.writer, 4_500);
         let recorder = self.recorder(self.settings());
-        let (sender, parts) = recorder.queue_parts();
+        let (sender, parts) = recorder.queue_parts(task(epoch));
         sender.push(part, 0, 4_500);
         drop(sender);
         recorder.store_parts(task(epoch), parts).await;
