@@ -9,6 +9,7 @@ use axum::extract::FromRequestParts;
 use axum::http::Extensions;
 use axum::http::request::Parts;
 use futures_util::future::BoxFuture;
+use plenary_directory::claims::SessionClaims;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError, Written};
 use plenary_directory::model::{MeetingId, NodeId, folded};
@@ -27,7 +28,7 @@ use crate::auth::{Passwords, SigningSecrets, Tokens};
 use crate::balance::clients::Clients;
 use crate::balance::load::{Load, Loads, Placement};
 use crate::balance::redirects::Redirects;
-use crate::balance::{JoinQueue, MediaFailures};
+use crate::balance::{MediaFailures, PacedQueue};
 use crate::batching::Batching;
 use crate::client_address::Proxies;
 use crate::codes::Codes;
@@ -126,7 +127,9 @@ pub(crate) struct Inner {
     pub(crate) quotas: Quotas,
     pub(crate) connections: ConnectionLimits,
     pub(crate) clients: Clients,
-    pub(crate) joins: JoinQueue,
+    pub(crate) claims: SessionClaims,
+    pub(crate) joins: PacedQueue,
+    pub(crate) requests: PacedQueue,
     pub(crate) redirects: Redirects,
     pub(crate) media_failures: MediaFailures,
     /// Limits the standby media sessions per participant.
@@ -200,7 +203,9 @@ impl App {
             quotas: Quotas::new(limits),
             connections: ConnectionLimits::new(limits),
             clients: Clients::default(),
-            joins: JoinQueue::default(),
+            claims: SessionClaims::default(),
+            joins: PacedQueue::for_joins(),
+            requests: PacedQueue::for_requests(),
             redirects: Redirects::default(),
             media_failures: MediaFailures::default(),
             prepared: ConcurrencyLimit::new(PREPARED_PER_PARTICIPANT, 0),

@@ -35,6 +35,7 @@ pub(crate) mod problem;
 pub(crate) mod provider_ids;
 pub(crate) mod proxy_protocol;
 pub(crate) mod query;
+pub(crate) mod queueing;
 pub(crate) mod redirect;
 pub(crate) mod rejoin_token;
 pub(crate) mod response;

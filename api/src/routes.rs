@@ -12,7 +12,7 @@ use crate::features::nodes::probes;
 use crate::features::profiles::saml;
 use crate::http::cors::cors;
 use crate::http::measure::measure;
-use crate::http::{archives, assets, body, endpoint, envelope};
+use crate::http::{assets, body, endpoint, envelope, queueing};
 use crate::{features, openapi};
 
 /// The routes for health checks.
@@ -30,10 +30,10 @@ pub(crate) fn routes(app: &App) -> Router<App> {
     if !app.settings.guest_tokens {
         endpoints = endpoints.route(guest::PATH, any(async || guest::disabled()));
     }
-    let archives = from_fn_with_state(app.clone(), archives::include_meeting);
+    let in_turn = from_fn_with_state(app.clone(), queueing::in_turn);
     // Each call of `layer` adds a service that clones all inner ones for every request, so there is only one call.
     endpoints
-        .layer((DefaultBodyLimit::max(body::MAX_BODY_BYTES), cors(app), archives))
+        .layer((DefaultBodyLimit::max(body::MAX_BODY_BYTES), cors(app), in_turn))
         .merge(probes)
         .merge(saml::routes())
 }

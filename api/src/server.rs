@@ -10,12 +10,13 @@ use axum::middleware::from_fn_with_state;
 use axum::routing::get;
 use axum::{Extension, Router};
 use futures_util::future::{OptionFuture, join};
+use plenary_directory::claims::SessionClaims;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
 use crate::app::{App, Services};
-use crate::balance::{Clients, JoinQueue, MediaFailures};
+use crate::balance::{Clients, MediaFailures, PacedQueue};
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
@@ -124,8 +125,20 @@ impl Server {
 
     /// The queue in which joins wait while this node is busy.
     #[must_use]
-    pub fn join_queue(&self) -> JoinQueue {
+    pub fn join_queue(&self) -> PacedQueue {
         self.app.joins.clone()
+    }
+
+    /// The queue in which API requests wait while this node is busy.
+    #[must_use]
+    pub fn request_queue(&self) -> PacedQueue {
+        self.app.requests.clone()
+    }
+
+    /// The sessions that have a connection. The caller closes the others regularly.
+    #[must_use]
+    pub fn session_claims(&self) -> SessionClaims {
+        self.app.claims.clone()
     }
 
     /// The clients that can't connect their media to this node.

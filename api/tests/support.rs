@@ -11,6 +11,7 @@ pub(crate) mod peers;
 pub(crate) mod recorder;
 pub(crate) mod socket;
 pub(crate) mod storage;
+pub(crate) mod unreliable;
 
 use std::collections::HashMap;
 use std::net::SocketAddr;

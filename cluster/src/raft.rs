@@ -26,6 +26,7 @@ mod pending;
 mod probe;
 mod propose;
 mod read;
+mod read_rounds;
 mod receive;
 mod recovery;
 mod rpc;

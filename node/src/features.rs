@@ -9,6 +9,7 @@ pub(crate) mod ldap;
 pub(crate) mod mail;
 pub(crate) mod meetings;
 pub(crate) mod model_status;
+pub(crate) mod participants;
 pub(crate) mod platforms;
 pub(crate) mod privacy;
 pub(crate) mod quality;

@@ -8,5 +8,6 @@ mod quotas;
 mod rush;
 mod sick_nodes;
 mod slow_disks;
+mod stalled_node;
 mod votes;
 mod whiteboards;

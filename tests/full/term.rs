@@ -1,3 +1,5 @@
 //! What a class leaves behind is neither lost nor piled up, and work after class harms no class.
 
+mod pollers;
+mod refused_joins;
 mod spool;

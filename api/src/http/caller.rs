@@ -220,7 +220,7 @@ async fn identify(app: &App, text: &str, method: &Method, address: ClientAddress
     Ok(user)
 }
 
-async fn user_of_token(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
+pub(super) async fn user_of_token(app: &App, text: &str, address: ClientAddress) -> Result<User, Problem> {
     let now = app.services.clock.now();
     let user = match app.tokens.authenticate(text).await.map_err(|error| token_fault(app, text, error))? {
         VerifiedToken::User(mut mapped) => {

@@ -16,6 +16,7 @@ use tower::ServiceExt;
 
 use super::envelope::{IDEMPOTENCY_KEY, respond_with};
 use super::problem::{Code, Problem};
+use super::queueing::Unqueued;
 use crate::client_address::ClientAddress;
 use crate::input::encoding::media_type;
 use crate::input::path::tidy_uri;
@@ -117,7 +118,7 @@ impl Call {
             Value::String(text) => text.into(),
             body @ (Value::Bool(_) | Value::Number(_) | Value::Array(_) | Value::Object(_)) => body.to_string().into(),
         };
-        request.extension(address).body(body).map_err(|_| {
+        request.extension(address).extension(Unqueued).body(body).map_err(|_| {
             let message = "`idempotency_key` must have 1 to 255 printable characters, such as a new UUID";
             invalid("idempotency_key", message.to_owned())
         })

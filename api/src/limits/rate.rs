@@ -242,6 +242,8 @@ pub(crate) struct Quotas {
     pub(crate) slides: Quota,
     /// Notices that a meeting is full, per meeting.
     pub(crate) refusals: Quota,
+    /// Log lines about a client whose requests overflow the queue.
+    pub(crate) overload_warnings: Quota,
 }
 
 impl Quotas {
@@ -270,6 +272,7 @@ impl Quotas {
             joins: Quota::new("joins", limits.joins),
             slides: Quota::new("slides", limits.requests.saturating_mul(SLIDES_FACTOR)),
             refusals: Quota::new("refusals", REFUSAL_NOTICES),
+            overload_warnings: Quota::new("warnings", 1),
         }
     }
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use plenary_directory::claims::Claim;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
     Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, SessionId, Source,
@@ -22,7 +23,7 @@ use super::wire::{error, field_error, propose_error, published_tracks, rejected}
 use crate::app::App;
 use crate::archives::IfUnreadable;
 use crate::auth::{Grant, Ticket, TokenError};
-use crate::balance::join_queue::Lane;
+use crate::balance::queue::Lane;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER, Viewer};
 use crate::features::participants::refusals;
@@ -43,6 +44,7 @@ const REGISTRATION_RETRY_INTERVAL: Duration = Duration::from_millis(200);
 /// The data of an open session.
 pub(super) struct OpenedSession {
     pub(super) admission: Admission,
+    pub(super) claim: Claim,
     pub(super) events: mpsc::Receiver<MediaEvent>,
     pub(super) subscription: Subscription,
     /// Set in a large meeting or a webinar. The roster in `admission` is empty then.
@@ -102,16 +104,17 @@ pub(super) enum Decision {
     /// The session is open.
     Opened(Box<OpenedSession>),
     /// The client has to wait first: see [`WaitingClient::still_waits`].
-    Waiting(WaitingClient),
+    Waiting(Box<WaitingClient>),
 }
 
 /// A client that waits for a host or for the start of the meeting.
-#[derive(Debug, Clone)]
+#[derive(Debug)]
 pub(super) struct WaitingClient {
     pub(super) grant: Grant,
     pub(super) what: WaitingFor,
     /// The id of the waiting entry in the directory. Viewers have no such entry.
     pub(super) id: SessionId,
+    pub(super) claim: Claim,
     /// The client encrypts its media end to end.
     e2ee: bool,
     /// The client may be redirected to its meeting's node after the wait.
@@ -185,12 +188,13 @@ async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decis
     };
     let id = SessionId::from_uuid(Uuid::now_v7());
     let Grant { meeting, participant, audience, .. } = entry.grant;
+    let claim = app.claims.claim(meeting, participant, id);
     if !audience && !register_waiting(app, meeting, participant, id).await? {
         let state = app.directory().read_local();
         return open(app, entry, address, &state).await.map(|opened| Decision::Opened(Box::new(opened)));
     }
     let redirect = entry.redirect && app.services.loads.keeps_rooms_together();
-    Ok(Decision::Waiting(WaitingClient { grant: entry.grant, what, id, redirect, e2ee: entry.e2ee }))
+    Ok(Decision::Waiting(Box::new(WaitingClient { grant: entry.grant, what, id, claim, redirect, e2ee: entry.e2ee })))
 }
 
 /// Keeps clients that would send or expect clear media out of an encrypted meeting.
@@ -274,6 +278,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         Some((earlier, _)) if !audience => state.successor_of(meeting, participant, *earlier, Uuid::now_v7()),
         Some(_) | None => SessionId::from_uuid(Uuid::now_v7()),
     };
+    let claim = app.claims.claim(meeting, participant, session);
     let room = state.media_room(meeting, participant).unwrap_or(record.room);
     let prepared = prepared.filter(|(prepared, _)| prepared.belongs_to(&grant));
     let is_prepared = prepared.is_some();
@@ -369,7 +374,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     };
     let viewer = permit.map(|permit| app.feature::<Audience>().add(grant.meeting, grant.participant, permit));
     let resumed = resumed.filter(|_| is_resuming);
-    Ok(OpenedSession { admission, events: handle.events, subscription, roster, viewer, grant, resumed })
+    Ok(OpenedSession { admission, claim, events: handle.events, subscription, roster, viewer, grant, resumed })
 }
 
 /// The participant's sources that were muted by the log entry at `revision`. These must be looked up, because the

@@ -24,6 +24,7 @@ use axum::http::HeaderMap;
 use futures_util::future::{BoxFuture, OptionFuture};
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Sink, Stream, StreamExt};
+use plenary_directory::claims::Claim;
 use plenary_directory::model::{MeetingId, ParticipantId, SessionId, Timestamp};
 use plenary_protocol::{ErrorCode, MoveReason, ProtocolError, Reply, ServerFrame, StandbyNode, WaitingRoomMessage};
 use tokio::sync::{RwLock, mpsc, oneshot, watch};
@@ -45,7 +46,7 @@ use super::session::Session;
 use crate::app::App;
 use crate::auth::{Grant, Ticket, TokenKeys};
 use crate::balance::clients::Presence;
-use crate::balance::join_queue::Place;
+use crate::balance::queue::Place;
 use crate::client_address::ClientAddress;
 use crate::features::participants::audience::Viewer;
 use crate::features::whiteboards::OpenWhiteboards;
@@ -140,6 +141,8 @@ pub(crate) struct Connection<Tx, Rx> {
     whiteboard_requests: FuturesOrdered<BoxFuture<'static, ReadyRequest>>,
     /// The session to close when the connection ends.
     opened: Option<(MeetingId, ParticipantId, SessionId)>,
+    /// The claim on that session.
+    claim: Option<Claim>,
     /// Keeps the client counted in the audience. Set only for viewers, whose sessions are not in the directory.
     viewer: Option<Viewer>,
     /// The deadline for `join`. It does not apply to standby connections.
@@ -230,6 +233,7 @@ where
             whiteboards: None,
             whiteboard_requests: FuturesOrdered::new(),
             opened: None,
+            claim: None,
             viewer: None,
             join_by: now() + JOIN_TIMEOUT,
             stands_by: None,
@@ -381,18 +385,19 @@ where
             Completed::Admission(Ok(Decision::Waiting(waiting))) => {
                 self.granted = Some((waiting.grant.clone(), now()));
                 self.stands_by = None;
-                self.wait(waiting);
+                self.wait(*waiting);
                 self.register_presence();
             }
             Completed::Admission(Ok(Decision::Opened(opened))) => {
-                let OpenedSession { mut admission, events, subscription, viewer, grant, resumed, roster } = *opened;
+                let OpenedSession { mut admission, claim, events, subscription, viewer, grant, resumed, roster } =
+                    *opened;
                 if let Some(mut roster) = roster {
                     (self.joined_roster, admission.joined.total) = roster.open(self.session.roster_limit);
                     self.session.roster = Some(roster);
                 }
                 (self.waiting, self.stands_by, self.is_sent_away) = (None, None, false);
                 self.register_session(&mut admission);
-                self.viewer = viewer;
+                (self.viewer, self.claim) = (viewer, Some(claim));
                 self.opened = Some((admission.meeting, admission.participant, admission.session));
                 self.events = match self.media_owner.take() {
                     Some(owner) => owner.send(events).err(),

@@ -12,20 +12,24 @@ mod failure;
 mod join;
 mod meetings;
 mod recordings;
+mod unknown_secrets;
 mod xml;
 
-use axum::Router;
+use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header::ACCEPT;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
+use axum::{Extension, Router};
 
 use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::http::origin::Site;
 use crate::http::path::Path;
-use call::Call;
+use crate::http::queueing::{holding, turn};
+use call::{Call, Unverified};
 use failure::Failure;
+use unknown_secrets::UnknownSecrets;
 use xml::Xml;
 
 #[expect(clippy::disallowed_methods, reason = "every call but the version needs the checksum of a shared secret")]
@@ -35,22 +39,45 @@ pub(crate) fn routes() -> Router<App> {
         .route("/bigbluebutton/", version.clone())
         .route("/bigbluebutton/api", version.clone())
         .route("/bigbluebutton/api/", version)
-        .route("/bigbluebutton/api/{*call}", get(serve).post(serve))
+        .route("/bigbluebutton/api/{*call}", get(serve).post(serve).layer(Extension(UnknownSecrets::default())))
 }
 
-async fn serve(app: App, site: Site, address: ClientAddress, Path(name): Path<String>, request: Request) -> Response {
+async fn serve(
+    app: App,
+    site: Site,
+    address: ClientAddress,
+    Path(name): Path<String>,
+    Extension(unknown): Extension<UnknownSecrets>,
+    request: Request,
+) -> Response {
     let accepted = request.headers().get(ACCEPT).and_then(|value| value.to_str().ok());
     let is_browser = name == "join" && accepted.is_some_and(|types| types.contains("text/html"));
-    match Box::pin(answer(app, site, address, &name, request)).await {
+    match Box::pin(answer(app, site, address, &name, &unknown, request)).await {
         Ok(response) => response,
         Err(failure) if is_browser => failure.page(),
         Err(failure) => failure.into_response(),
     }
 }
 
-async fn answer(app: App, site: Site, address: ClientAddress, name: &str, sent: Request) -> Result<Response, Failure> {
+async fn answer(
+    app: App,
+    site: Site,
+    address: ClientAddress,
+    name: &str,
+    unknown: &UnknownSecrets,
+    sent: Request,
+) -> Result<Response, Failure> {
     let (parts, body) = sent.into_parts();
-    let call = Call::verify(app, site, address, name, parts.uri.query().unwrap_or_default()).await?;
+    let call = Unverified::read(&app, address, name, parts.uri.query().unwrap_or_default())?;
+    let place = turn(&app, call.client(), name.starts_with("get") || name == "isMeetingRunning").await?;
+    let mut response = Box::pin(async move {
+        let call = call.verify(app, site, unknown).await?;
+        carry_out(call, name, address, body).await
+    });
+    holding(Some(place), response.as_mut()).await
+}
+
+async fn carry_out(call: Call, name: &str, address: ClientAddress, body: Body) -> Result<Response, Failure> {
     let xml = match name {
         "create" => create::create(&call, body).await?,
         "join" => return join::join(&call, address).await,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
 use plenary_api::balance::Clients;
+use plenary_directory::claims::SessionClaims;
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
@@ -27,6 +28,7 @@ pub(crate) struct LiveServer {
     pub(crate) stop: CancellationToken,
     /// The clients that are connected to the server.
     pub(crate) clients: Clients,
+    pub(crate) claims: SessionClaims,
     /// The task of the server. It stops when the test ends.
     pub(crate) tasks: JoinSet<()>,
 }
@@ -43,8 +45,9 @@ impl LiveServer {
         let server = world.server();
         let (router, clients, mut tasks) = (server.router(), server.clients(), JoinSet::new());
         world.peers.add(world.services.media.node().0, server.forwarded_requests());
+        let claims = server.session_claims();
         tasks.spawn(server.run(listener, stop.clone()));
-        Self { world: World { router, ..world }, url, stop, clients, tasks }
+        Self { world: World { router, ..world }, url, stop, clients, claims, tasks }
     }
 
     pub(crate) async fn connect(&self) -> Client {

@@ -19,6 +19,7 @@ macro_rules! planted {
 }
 
 pub mod changes;
+pub mod claims;
 pub mod clock;
 pub mod directory;
 pub mod format;

@@ -71,6 +71,8 @@ bugs! {
     RetryUnderNewName,
     /// Opening a session does not check the node's epoch.
     IgnoreNodeEpoch,
+    /// A node does not close the sessions for which it has no connection.
+    OrphansStay,
     /// A failure report for an older epoch marks a restarted node as down.
     DownForOlderEpoch,
     /// The participant limit of a meeting is checked against a local read, outside of `apply`.

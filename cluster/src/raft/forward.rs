@@ -95,7 +95,7 @@ const fn should_send(in_flight: usize, waiting: usize, overdue: bool) -> bool {
 
 /// Waits for a request to complete, and returns its index. Requests are always polled in the same order, so that
 /// simulations are reproducible.
-async fn next_completed(in_flight: &mut [BoxFuture<'static, ()>]) -> usize {
+pub(super) async fn next_completed(in_flight: &mut [BoxFuture<'static, ()>]) -> usize {
     let ((), done, _) = select_all(in_flight.iter_mut()).await;
     done
 }

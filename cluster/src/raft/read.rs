@@ -1,6 +1,6 @@
 //! Reads at each consistency level, and the [`Directory`] implementation.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, FutureExt};
@@ -11,12 +11,13 @@ use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadErro
 use plenary_directory::model::{Author, MeetingId, NodeId};
 use plenary_directory::planted;
 use plenary_directory::state::{Command, State};
-use tokio::sync::watch;
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::config::HEARTBEAT_INTERVAL;
 use super::measure::record_proposal;
 use super::node::RaftNode;
 use super::propose::RETRY_AFTER;
+use super::read_rounds::{self, Reader};
 use super::wire::{Kind, ReadIndexReply, decode_reply, encode_request};
 use crate::runtime::{Instant, now, time_until, timeout_at};
 
@@ -52,6 +53,22 @@ impl RaftNode {
     }
 
     async fn linearizable(&self) -> Option<Arc<State>> {
+        let (deadline, (reader, index)) = (self.deadline(), oneshot::channel());
+        self.read_queue.send(reader).await.ok()?;
+        self.catch_up_to(index.await.ok()??, deadline).await
+    }
+
+    /// Runs the rounds of linearizable reads until the node is dropped.
+    pub(super) async fn serve_reads(node: Weak<Self>, readers: mpsc::Receiver<Reader>) {
+        let round = move || {
+            let node = node.upgrade();
+            async move { node?.read_round().await }.boxed()
+        };
+        read_rounds::run(readers, round).await;
+    }
+
+    /// Gets the read index from the leader, whichever node that is.
+    async fn read_round(&self) -> Option<u64> {
         let deadline = self.deadline();
         let mut hint = None;
         while now() < deadline {
@@ -62,7 +79,7 @@ impl RaftNode {
                 None => ReadIndexReply::Unavailable,
             };
             match reply {
-                ReadIndexReply::Index(index) => return self.catch_up_to(index, deadline).await,
+                ReadIndexReply::Index(index) => return Some(index),
                 ReadIndexReply::NotLeader { leader: Some(next) } if Some(next) != leader => hint = Some(next),
                 ReadIndexReply::NotLeader { .. } | ReadIndexReply::Unavailable => self.wait_before_retry().await,
             }

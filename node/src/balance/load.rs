@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::{join, join_all};
-use plenary_api::balance::{Clients, JoinQueue, Load, LoadLimits, LoadReport, Loads};
+use plenary_api::balance::{Clients, Load, LoadLimits, LoadReport, Loads, PacedQueue};
 use plenary_api::ports::media::Media;
 use plenary_cluster::raft::{NodeLoad, RaftNode, Rpc};
 use plenary_directory::directory::Directory;
@@ -48,7 +48,8 @@ pub(crate) struct LoadExchange {
     pub(crate) media: Arc<MediaAdapter>,
     pub(crate) loads: Loads,
     pub(crate) clients: Clients,
-    pub(crate) joins: JoinQueue,
+    pub(crate) joins: PacedQueue,
+    pub(crate) requests: PacedQueue,
     pub(crate) links: Arc<MediaLink>,
     pub(crate) bandwidth_mbps: u32,
 }
@@ -119,6 +120,7 @@ impl LoadExchange {
     fn measure(&self, state: &State, usage: Usage) -> Load {
         self.media.measure(usage);
         metrics::gauge!("plenary_joins_waiting").set(self.joins.waiting() as f64);
+        metrics::gauge!("plenary_http_requests_waiting").set(self.requests.waiting() as f64);
         let node = self.directory.id();
         let load = self.media.load(self.loads.joining(state, node));
         self.loads.learn(LoadReport { node, load, age_ms: 0 });

@@ -33,9 +33,12 @@ impl UsageMeter {
             node.media.gauges().iter().map(|one| one.sent_bytes_per_second.load(Ordering::Relaxed)).sum();
         let bits = 8 * (u128::from(to_clients) + u128::from(relayed.saturating_sub(relayed_before)) * 1000 / millis);
         let bandwidth = bits.checked_div(u128::from(node.bandwidth_mbps) * 10_000).unwrap_or(0);
+        let signalling = u8::try_from(signalling.min(100)).unwrap_or(100);
+        // Queued requests use whatever time these threads have left, which says nothing about the cost of calls.
+        let of_requests = if node.requests.is_paced() { signalling } else { 0 };
         Usage {
-            cpu: self.cpu.used_percent(now),
-            signalling: u8::try_from(signalling.min(100)).unwrap_or(100),
+            cpu: self.cpu.used_percent(now).saturating_sub(of_requests),
+            signalling,
             bandwidth: u32::try_from(bandwidth).unwrap_or(u32::MAX),
             has_rush: node.joins.is_paced(),
         }

@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use plenary_cluster::raft::RpcError;
 use plenary_directory::model::{Node, NodeId};
 use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, interval, timeout_at};
 
 use super::Doctor;
 use super::cluster::NODES;
@@ -18,6 +19,10 @@ const CONTROL: &str = "control";
 const MEDIA_LINK: &str = "media_link";
 
 const PING_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// How long a running node's media link is tried. A handshake fails after a second of silence, as on a busy machine.
+const MEDIA_LINK_TIMEOUT: Duration = Duration::from_secs(5);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// One node's attempt to reach another.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -43,16 +48,30 @@ impl Link {
 impl Doctor {
     pub(super) async fn try_links(&self) -> Vec<Link> {
         let link = async |node: &Node| {
+            let deadline = Instant::now() + MEDIA_LINK_TIMEOUT;
             let (ping, handshake) = tokio::join!(
                 self.ask::<()>(node, &Request::Ping, PING_TIMEOUT),
                 self.media_link.probe(node.id, node.addresses.media_link)
             );
             let responds = matches!(ping, Ok(()) | Err(RpcError::Refused { .. }));
             let control = Port { address: node.addresses.control, responds };
-            let media_link = Port { address: node.addresses.media_link, responds: handshake.is_ok() };
+            let responds =
+                handshake.is_ok() || responds && timeout_at(deadline, self.reach_media_link(node)).await.is_ok();
+            let media_link = Port { address: node.addresses.media_link, responds };
             Link { from: self.id(), to: node.id, control, media_link }
         };
         join_all(self.others().iter().map(link)).await
+    }
+
+    /// Repeats the handshake with a node's media link until it succeeds.
+    async fn reach_media_link(&self, node: &Node) {
+        let mut attempts = interval(RETRY_INTERVAL);
+        loop {
+            attempts.tick().await;
+            if self.media_link.probe(node.id, node.addresses.media_link).await.is_ok() {
+                return;
+            }
+        }
     }
 }
 

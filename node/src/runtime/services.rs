@@ -26,6 +26,7 @@ use crate::features::archives::Archiver;
 use crate::features::captions::{Captioner, Model};
 use crate::features::mail::Mailer;
 use crate::features::meetings;
+use crate::features::participants;
 use crate::features::privacy::{occurrences, retention, time_jump};
 use crate::features::quality::live::LiveQuality;
 use crate::features::quality::monitor::QualityMonitor;
@@ -357,7 +358,7 @@ impl Parts {
         tasks.spawn("live quality", |cancelled| live.run(cancelled));
     }
 
-    /// Moves the server's clients to other nodes when this one is overloaded or drained.
+    /// Moves the server's clients to other nodes when this one is overloaded or drained, and closes sessions without one.
     pub(super) fn start_balancing(&self, tasks: &mut Tasks, server: &Server) -> Arc<Drainer> {
         let exchange = LoadExchange {
             directory: Arc::clone(&self.raft),
@@ -366,10 +367,13 @@ impl Parts {
             loads: self.peer_requests.loads.clone(),
             clients: server.clients(),
             joins: server.join_queue(),
+            requests: server.request_queue(),
             links: Arc::clone(&self.media_link),
             bandwidth_mbps: self.config.media.bandwidth_mbps,
         };
         tasks.spawn("load exchange", |cancelled| async move { exchange.run(cancelled).await });
+        let (directory, claims) = (self.directory(), server.session_claims());
+        tasks.spawn("orphaned sessions", |cancelled| participants::close_orphans(directory, claims, cancelled));
         let drainer = Arc::new(Drainer::new(Arc::clone(&self.raft), server.clients()));
         let shared = Arc::clone(&drainer);
         tasks.spawn("drain", |cancelled| async move { shared.run(cancelled).await });

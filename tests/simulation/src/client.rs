@@ -1,5 +1,7 @@
 //! A client sends requests to random nodes. After a timeout, the outcome is unknown.
 
+mod sessions;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
@@ -66,6 +68,8 @@ impl Clients {
         let host = self.network.host(node).filter(|host| host.serves)?;
         let request_id = RequestId(self.next_request_id.fetch_add(1, Ordering::Relaxed));
         self.history.record(HistoryEvent::Requested { request_id, node, request: request.clone() });
+        let opened =
+            if let Request::Write(command) = &request { sessions::prepare(&self.network, command) } else { Vec::new() };
         let serving = self.handle.spawn_in(host.group, serve(host.node, self.bucket.clone(), request));
         let outcome = match select(serving, std::pin::pin!(sleep(self.timeout))).await {
             Either::Left((Ok(outcome), _)) => outcome,
@@ -74,7 +78,8 @@ impl Clients {
         match &outcome {
             Outcome::Written { revision, .. } => self.commands.received(*revision),
             Outcome::State(state) => self.commands.received(state.revision()),
-            Outcome::Rejected(_) | Outcome::Unknown => {}
+            // The client goes away, although its session may still be opened.
+            Outcome::Rejected(_) | Outcome::Unknown => sessions::disconnect(&self.network, &opened),
         }
         self.history.record(HistoryEvent::Responded { request_id, outcome: outcome.clone() });
         Some(outcome)

@@ -23,6 +23,7 @@ mod caller;
 pub mod check;
 mod client;
 mod commands;
+mod connections;
 pub mod fault;
 pub mod history;
 mod nemesis;

@@ -14,6 +14,7 @@ use plenary_cluster::simulation::{Bug, Group, Handle, Random, forge_leader, is_p
 use plenary_directory::model::NodeId;
 use tokio::sync::oneshot;
 
+use crate::connections::Connections;
 use crate::history::{History, HistoryEvent};
 
 /// The task group of the network, which is never paused or killed.
@@ -46,6 +47,7 @@ pub(crate) struct Host {
     pub(crate) group: Group,
     /// Whether the node has registered. Clients can reach it only after that.
     pub(crate) serves: bool,
+    pub(crate) connections: Connections,
 }
 
 /// The simulated network. Clones refer to the same network.

@@ -13,6 +13,7 @@ use plenary_directory::model::versions::FORMAT;
 use plenary_directory::model::{NodeAddresses, NodeId, Timestamp};
 
 use crate::archives::{Bucket, archiver};
+use crate::connections::Connections;
 use crate::history::{History, HistoryEvent};
 use crate::network::{Host, Network};
 
@@ -93,7 +94,9 @@ impl Process {
         if self.founds && !node.is_initialized().await.ok()? {
             node.initialize().await.ok()?;
         }
-        self.network.connect(self.id, Host { node: Arc::clone(&node), group: self.group, serves: false });
+        let connections = Connections::default();
+        drop(Handle::current()?.spawn(connections.clone().close_orphans(Arc::clone(&node))));
+        self.network.connect(self.id, Host { node: Arc::clone(&node), group: self.group, serves: false, connections });
         Some(node)
     }
 

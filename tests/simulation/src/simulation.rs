@@ -2,6 +2,7 @@
 
 mod archives;
 mod calls;
+mod orphans;
 mod partitions;
 mod scale;
 #[cfg(test)]
@@ -716,6 +717,7 @@ impl Simulation {
         if self.checks.violation.is_none() {
             let unrecovered = self.unrecovered();
             self.check(&Observation::Healed { within, unrecovered: &unrecovered });
+            self.expect_no_orphans();
         }
     }
 

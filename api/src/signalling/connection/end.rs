@@ -3,18 +3,16 @@
 use std::time::Duration;
 
 use axum::extract::ws::{CloseFrame, Message, close_code};
-use futures_util::future::{BoxFuture, OptionFuture};
+use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesOrdered;
 use futures_util::{Sink, SinkExt, Stream, StreamExt};
-use plenary_directory::directory::ProposeError;
+use plenary_directory::claims::Claim;
 use plenary_directory::model::{MeetingId, ParticipantId, SessionId};
-use plenary_directory::state::Command;
 use plenary_protocol::Reply;
 use tokio::time::timeout;
 
 use super::{Completed, Connection};
 use crate::app::App;
-use crate::auth::Grant;
 use crate::balance::clients::Presence;
 use crate::features::participants::audience::Viewer;
 use crate::hub::Interest;
@@ -34,9 +32,6 @@ const SUCCESSION_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How long to wait for a departed client's pending requests before recording the end of its session.
 const REMAINDER_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// The maximum number of attempts to propose the end of a session. After that, the directory detects the end itself.
-const CLOSE_ATTEMPTS: u32 = 20;
 
 /// Why a connection ends.
 pub(super) struct Disconnect {
@@ -78,9 +73,9 @@ where
             sink,
             stream,
             operations,
-            is_in_doubt,
             responses,
             opened,
+            claim,
             viewer,
             waiting,
             is_sent_away,
@@ -93,13 +88,13 @@ where
         let moves = session.is_asked_to_move() && !stays && !is_sent_away;
         let is_expected_back = is_sent_away || session.rejoins && !left;
         let mut cleanup =
-            Cleanup { app, operations, is_in_doubt, responses, opened, viewer, waiting, moves, is_expected_back };
+            Cleanup { app, operations, responses, opened, claim, viewer, waiting, moves, is_expected_back };
         let ((), lost) = tokio::join!(close_handshake(sink, stream, close), cleanup.run(left));
         drop(presence);
-        if let Some(leave) = lost
+        if let Some(claim) = lost
             && cleanup.app.shutdown.run_until_cancelled(tokio::time::sleep(RESUME_TIMEOUT)).await.is_some()
         {
-            cleanup.propose(leave).await;
+            claim.close(cleanup.app.directory(), true).await;
         }
     }
 }
@@ -108,9 +103,9 @@ where
 struct Cleanup {
     app: App,
     operations: FuturesOrdered<BoxFuture<'static, Completed>>,
-    is_in_doubt: bool,
     responses: FuturesOrdered<BoxFuture<'static, Option<Reply>>>,
     opened: Option<(MeetingId, ParticipantId, SessionId)>,
+    claim: Option<Claim>,
     viewer: Option<Viewer>,
     waiting: Option<WaitingClient>,
     /// The client was asked to move.
@@ -120,32 +115,28 @@ struct Cleanup {
 }
 
 impl Cleanup {
-    /// Closes the media session immediately, and then records its end in the directory. Returns the command to propose
-    /// if a lost client does not return.
-    async fn run(&mut self, left: bool) -> Option<Command> {
+    /// Closes the media session immediately, and then records its end in the directory. Returns the session to end
+    /// if its lost client does not return.
+    async fn run(&mut self, left: bool) -> Option<Claim> {
         self.close_media();
         // A pending join can still open a session, which must then be closed.
         while let Some(completed) = self.operations.next().await {
-            self.is_in_doubt |= completed.is_in_doubt();
             match completed {
                 Completed::Admission(Ok(Decision::Opened(opened))) => {
                     let Admission { meeting, participant, session, .. } = opened.admission;
                     self.opened = Some((meeting, participant, session));
-                    self.viewer = opened.viewer;
+                    (self.viewer, self.claim) = (opened.viewer, Some(opened.claim));
                 }
-                Completed::Admission(Ok(Decision::Waiting(waiting))) => self.waiting = Some(waiting),
+                Completed::Admission(Ok(Decision::Waiting(waiting))) => self.waiting = Some(*waiting),
                 Completed::Queued(..)
                 | Completed::Admission(Err(_))
                 | Completed::Resumed(_)
                 | Completed::Proposed(_) => {}
             }
         }
-        let Some((meeting, participant, session)) = self.opened else {
-            if let Some(WaitingClient { grant: Grant { meeting, participant, audience: false, .. }, id, .. }) =
-                self.waiting
-            {
-                let left = !self.returns();
-                self.propose(Command::CloseSession { meeting, participant, session: id, left }).await;
+        let Some(((meeting, participant, session), claim)) = self.opened.zip(self.claim.take()) else {
+            if let Some(waiting) = self.waiting.take() {
+                waiting.claim.close(self.app.directory(), !self.returns()).await;
             }
             return None;
         };
@@ -161,18 +152,9 @@ impl Cleanup {
         if self.moves && has_successor(&self.app, meeting, participant, session).await {
             return None;
         }
-        let close = |left| Command::CloseSession { meeting, participant, session, left };
-        self.propose(close(left)).await;
-        (!left && !self.returns()).then(|| close(true)).and_then(|leave| self.needed(leave))
-    }
-
-    /// `None` if the directory has already ended the session, for example with its meeting.
-    fn needed(&self, close: Command) -> Option<Command> {
-        if self.is_in_doubt { Some(close) } else { self.app.directory().read_local().reduce(close) }
-    }
-
-    fn propose(&self, close: Command) -> impl Future<Output = Option<()>> {
-        OptionFuture::from(self.needed(close).map(|close| propose_until_decided(&self.app, close)))
+        // A client can't resume without a quorum. If the loss is recorded later, it gets the leader's longer timeout.
+        let is_recorded = claim.close(self.app.directory(), left).await;
+        (is_recorded && !left && !self.returns()).then_some(claim)
     }
 
     fn close_media(&self) {
@@ -239,21 +221,4 @@ pub(super) fn unreadable(fault: &axum::Error) -> Option<(u16, &'static str)> {
         "WebSocket protocol error" => Some((close_code::PROTOCOL, "this is not a valid WebSocket frame: see RFC 6455")),
         _ => None,
     }
-}
-
-/// Proposes the end of a session until the cluster accepts or rejects it.
-async fn propose_until_decided(app: &App, command: Command) {
-    let meeting = command.meeting();
-    for _ in 0..CLOSE_ATTEMPTS {
-        match app.directory().propose(meeting, command.clone()).await {
-            // A rejection means that the session is no longer current, so there is nothing to close. A full disk can't
-            // be the reason, because closing a session needs no space.
-            Ok(_) | Err(ProposeError::Rejected(_) | ProposeError::StorageFull { .. }) => return,
-            Err(ProposeError::Unavailable { retry_after }) => tokio::time::sleep(retry_after).await,
-        }
-    }
-    tracing::warn!(
-        meeting = meeting.map(tracing::field::display),
-        "the end of a session could not be recorded in the directory"
-    );
 }

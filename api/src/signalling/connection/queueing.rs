@@ -6,7 +6,7 @@ use plenary_protocol::{ErrorCode, ProtocolError};
 
 use super::{Completed, Connection};
 use crate::app::App;
-use crate::balance::join_queue::{Lane, Place};
+use crate::balance::queue::{Lane, Place};
 use crate::signalling::admission::{Entry, admit};
 use crate::signalling::wire::error;
 

@@ -5,19 +5,22 @@ use std::sync::Arc;
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use aws_lc_rs::digest::{Context, SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA384, SHA512};
-use plenary_directory::model::{ApiKey, MeetingId};
+use plenary_directory::model::{ApiKey, KeyId, MeetingId};
 use plenary_directory::state::{Command, PLATFORM_METADATA_BYTES_MAX, State};
 use url::form_urlencoded;
 
 use super::callbacks;
 use super::failure::Failure;
+use super::unknown_secrets::UnknownSecrets;
 use crate::app::App;
+use crate::balance::queue::Client;
 use crate::client_address::ClientAddress;
 use crate::features::files::names::hex;
 use crate::features::integrations::{Integration, return_url};
 use crate::features::platforms::rooms;
 use crate::http::caller::count_anonymous;
 use crate::http::origin::Site;
+use crate::http::queueing::anonymous;
 
 /// The metadata in which Canvas and Moodle name a teacher and their email address. Erasure would not find them there.
 const PERSONAL_METADATA: [&str; 2] = ["canvas-recording-ready-user", "bn-recording-status"];
@@ -34,31 +37,58 @@ pub(super) struct Call {
     parameters: BTreeMap<String, String>,
 }
 
-impl Call {
-    pub(super) async fn verify(
-        app: App,
-        site: Site,
-        address: ClientAddress,
-        name: &str,
-        query: &str,
-    ) -> Result<Self, Failure> {
-        count_anonymous(&app, address)?;
+/// A call that was compared only with the secrets that this node knows, which may be outdated.
+pub(super) struct Unverified<'n> {
+    name: &'n str,
+    /// The query without the checksum.
+    signed: String,
+    checksum: String,
+    address: ClientAddress,
+    signer: Option<KeyId>,
+}
+
+impl<'n> Unverified<'n> {
+    pub(super) fn read(app: &App, address: ClientAddress, name: &'n str, query: &str) -> Result<Self, Failure> {
+        count_anonymous(app, address)?;
         // Clients encode in different ways, so the query is hashed as it was sent.
         let (checksums, signed): (Vec<&str>, Vec<&str>) =
             query.split('&').partition(|one| one.starts_with("checksum="));
         let checksum = checksums.concat().trim_start_matches("checksum=").to_ascii_lowercase();
-        let (signed, state) = (signed.join("&"), app.directory().read_linearizable().await?);
-        let find = |query: &str| signer(&app, &state, &[name, query].concat(), &checksum);
-        // Browsers and Node.js escape apostrophes that a client has signed unescaped.
-        let key = find(&signed).or_else(|| find(&signed.replace("%27", "'"))).ok_or_else(|| {
+        let call = Self { name, signed: signed.join("&"), checksum, address, signer: None };
+        let signer = call.signer_in(app, &app.directory().read_local()).map(|key| key.id);
+        Ok(Self { signer, ..call })
+    }
+
+    pub(super) fn client(&self) -> Client {
+        self.signer.map_or_else(|| anonymous(self.address), Client::Key)
+    }
+
+    pub(super) async fn verify(self, app: App, site: Site, unknown: &UnknownSecrets) -> Result<Call, Failure> {
+        let state = if self.signer.is_some() {
+            app.directory().read_linearizable().await?
+        } else {
+            unknown.catch_up(&app.services.directory).await?;
+            app.directory().read_local()
+        };
+        // A key's secret never changes.
+        let key = self.signer.map_or_else(|| self.signer_in(&app, &state), |id| state.key(id)).ok_or_else(|| {
             let message = "the checksum is wrong: the URL was changed, or the platform needs a valid shared secret";
             Failure::new("checksumError", message)
         })?;
-        let integration = Integration::new(&app, key, address)?;
-        let parameters = form_urlencoded::parse(signed.as_bytes()).into_owned().collect();
-        Ok(Self { app, site, integration, state, checksum, parameters })
+        let integration = Integration::new(&app, key, self.address)?;
+        let parameters = form_urlencoded::parse(self.signed.as_bytes()).into_owned().collect();
+        Ok(Call { app, site, integration, state, checksum: self.checksum, parameters })
     }
 
+    fn signer_in<'s>(&self, app: &App, state: &'s State) -> Option<&'s ApiKey> {
+        let find = |query: &str| signer(app, state, &[self.name, query].concat(), &self.checksum);
+        // Browsers and Node.js escape apostrophes that a client has signed unescaped.
+        let unescaped = self.signed.contains("%27").then(|| self.signed.replace("%27", "'"));
+        find(&self.signed).or_else(|| find(&unescaped?))
+    }
+}
+
+impl Call {
     /// An empty parameter counts as absent.
     pub(super) fn text(&self, name: &str) -> Option<&str> {
         self.parameters.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())

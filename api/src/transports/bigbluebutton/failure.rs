@@ -1,7 +1,9 @@
 //! Failed calls, as XML for programs and as a page for people.
 
+use std::time::Duration;
+
 use axum::http::StatusCode;
-use axum::http::header::CONTENT_SECURITY_POLICY;
+use axum::http::header::{CONTENT_SECURITY_POLICY, RETRY_AFTER};
 use axum::response::{Html, IntoResponse, Response};
 use plenary_input::text::shortened;
 use quick_xml::escape::partial_escape;
@@ -17,11 +19,12 @@ pub(super) struct Failure {
     message: String,
     /// 200, as clients expect, unless the same call may work later.
     status: StatusCode,
+    retry_after: Option<Duration>,
 }
 
 impl Failure {
     pub(super) fn new(key: &'static str, message: impl Into<String>) -> Self {
-        Self { key, message: shortened(message.into()), status: StatusCode::OK }
+        Self { key, message: shortened(message.into()), status: StatusCode::OK, retry_after: None }
     }
 
     pub(super) fn invalid(parameter: &str, problem: &str) -> Self {
@@ -55,12 +58,15 @@ impl<T: Into<Problem>> From<T> for Failure {
         let is_temporary = retry_after.is_some() || code.status().is_server_error();
         // Platforms show the message to people, who see no headers.
         let message = message.replace("after the time in `Retry-After`", "in a minute");
-        Self { key: code.as_str(), message, status: if is_temporary { code.status() } else { StatusCode::OK } }
+        let status = if is_temporary { code.status() } else { StatusCode::OK };
+        Self { key: code.as_str(), message, status, retry_after }
     }
 }
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        (self.status, Xml::default().text("returncode", "FAILED").message(self.key, &self.message)).into_response()
+        let retry_after = self.retry_after.map(|after| [(RETRY_AFTER, after.as_secs().max(1).to_string())]);
+        (self.status, retry_after, Xml::default().text("returncode", "FAILED").message(self.key, &self.message))
+            .into_response()
     }
 }

@@ -26,8 +26,10 @@ use serde_json::json;
 use super::access::{Access, Credentials};
 use super::{json, protobuf};
 use crate::app::App;
+use crate::balance::queue::Client;
 use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
+use crate::http::queueing::{holding, turn};
 use crate::input::encoding::media_type;
 
 const PROTOBUF: &str = "application/protobuf";
@@ -54,10 +56,21 @@ pub(super) async fn call(
         Ok(access) => Call { app, access, site, is_protobuf, body },
         Err(problem) => return Failure::from(problem).into_response(),
     };
+    let is_read = method.starts_with("List") || method.starts_with("Get");
+    match turn(&call.app, Client::Key(call.access.key.id), is_read).await {
+        Ok(place) => {
+            let mut response = Box::pin(dispatch(&call, &service, &method));
+            holding(Some(place), response.as_mut()).await
+        }
+        Err(problem) => Failure::from(problem).into_response(),
+    }
+}
+
+async fn dispatch(call: &Call, service: &str, method: &str) -> Response {
     let unimplemented = |instead: &str| {
         error(StatusCode::NOT_IMPLEMENTED, "unimplemented", &format!("Plenary has no {service}/{method}: {instead}"))
     };
-    match (service.strip_prefix("livekit.").unwrap_or_default(), method.as_str()) {
+    match (service.strip_prefix("livekit.").unwrap_or_default(), method) {
         ("RoomService", "CreateRoom") => call.run(rooms::create).await,
         ("RoomService", "ListRooms") => call.run(rooms::list).await,
         ("RoomService", "DeleteRoom") => call.run(rooms::delete).await,

@@ -7,6 +7,7 @@ use std::time::Duration;
 use arc_swap::ArcSwap;
 use plenary_directory::model::NodeId;
 use quinn::{ClientConfig, Connection, Endpoint};
+use tokio::time::timeout_at;
 
 use super::pump::ReliableStreams;
 use super::wire;
@@ -50,17 +51,18 @@ impl Dialler {
 
     /// Completes a handshake with `node`, which leaves an open link to that node alone. The error says why it failed.
     pub(crate) async fn probe(&self, node: NodeId, address: SocketAddr) -> Result<(), String> {
-        let handshake = async {
-            let addresses = self.addresses.media_addresses(node, address);
-            let connection = race::first_connected(addresses, |address| self.connect(node, address)).await?;
-            // An empty stream makes the peer close the connection. Closing it here could abort the peer's handshake,
-            // which the peer would log as a refusal.
+        let deadline = tokio::time::Instant::now() + 2 * CONNECT_TIMEOUT;
+        let addresses = self.addresses.media_addresses(node, address);
+        let handshake = race::first_connected(addresses, |address| self.connect(node, address));
+        let connection = timeout_at(deadline, handshake).await.map_err(|_| format!("no response from {address}"))??;
+        // An empty stream makes the peer close the connection. Closing it here could abort the peer's handshake, which
+        // the peer would log as a refusal. A peer that is too busy for that has still been reached.
+        let close = async {
             drop(connection.open_uni().await);
-            connection.closed().await;
-            Ok(())
+            connection.closed().await
         };
-        let outcome = tokio::time::timeout(2 * CONNECT_TIMEOUT, handshake).await;
-        outcome.unwrap_or_else(|_| Err(format!("no response from {address}")))
+        drop(timeout_at(deadline, close).await);
+        Ok(())
     }
 
     async fn attempt(&self, node: NodeId, address: SocketAddr) -> Result<Established, String> {

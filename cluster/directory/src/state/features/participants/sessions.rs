@@ -301,6 +301,16 @@ impl State {
         }
     }
 
+    /// The open sessions and the waiting clients on a node.
+    pub(crate) fn connections_on(&self, node: NodeId) -> impl Iterator<Item = (MeetingId, ParticipantId, SessionId)> {
+        let keys = self.index.sessions.prefixed(&node).chain(self.index.waiting_clients.prefixed(&node));
+        keys.filter_map(move |&(_, meeting, id)| {
+            let one = self.participant(meeting, id)?;
+            let open = one.session.as_ref().map(|open| open.id);
+            Some((meeting, id, open.or_else(|| Some(one.wait?.id))?))
+        })
+    }
+
     /// Marks all sessions on a node as lost, and removes its waiting clients and viewers.
     pub(crate) fn lose_sessions_on(&mut self, node: NodeId) {
         self.clear_audiences_on(node);

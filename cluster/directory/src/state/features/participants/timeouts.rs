@@ -24,12 +24,18 @@ pub(crate) fn abandoned_sessions(state: &State, now: Timestamp, led_for: Duratio
     let closes = state.disconnected_before(before).take(ABANDONED_MAX).filter_map(|one| {
         Some(Command::CloseSession { meeting: one.meeting, participant: one.id, session: one.lost?.id, left: true })
     });
-    let closes: Vec<Command> = closes.collect();
-    if closes.len() <= 1 || state.cluster_version() < 4 {
-        return closes;
+    state.batched(closes.collect())
+}
+
+impl State {
+    /// Combines commands that close sessions into as few log entries as the cluster version allows.
+    pub(crate) fn batched(&self, closes: Vec<Command>) -> Vec<Command> {
+        if closes.len() <= 1 || self.cluster_version() < 4 {
+            return closes;
+        }
+        let batch = |chunk: &[Command]| Command::Batch(chunk.iter().map(|command| (command.clone(), None)).collect());
+        closes.chunks(BATCH_MAX).map(batch).collect()
     }
-    let batch = |chunk: &[Command]| Command::Batch(chunk.iter().map(|command| (command.clone(), None)).collect());
-    closes.chunks(BATCH_MAX).map(batch).collect()
 }
 
 /// A command that undoes the joins of people who never connected, if there are any.
