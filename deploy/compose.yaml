@@ -1,5 +1,7 @@
 # One node with HTTPS, on a server whose DNS name is DOMAIN:
 #   DOMAIN=meet.example.org docker compose up --detach
+# A container can't raise the limits for socket buffers, so set them on the host, and in /etc/sysctl.d:
+#   sysctl -w net.core.rmem_max=4194304 net.core.wmem_max=4194304
 name: plenary
 
 services:

@@ -51,6 +51,10 @@ serviceMonitor:
   interval: 15s
   labels: {}
 
+# Raises net.core.rmem_max and wmem_max on each host to the 4 MiB that media needs, with a privileged init container.
+# Leave it off if the hosts have that already.
+raiseSocketBuffers: false
+
 resources:
   requests:
     cpu: "1"

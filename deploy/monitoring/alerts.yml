@@ -197,6 +197,17 @@ groups:
           summary: "Media worker {{ $labels.worker }} of {{ $labels.instance }} keeps pausing. Its participants hear gaps."
           runbook: docs/operators/alerts.md#plenaryworkerstalling
 
+      - alert: PlenaryPacketsDropped
+        expr: |
+          sum by (job, instance) (rate(plenary_media_receive_dropped_total[2m])) > 5
+          or sum by (job, instance) (rate(plenary_link_receive_dropped_total[2m])) > 5
+        # Longer than a single burst stays in the rate.
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} drops {{ $value | humanize }} packets per second, because its socket buffers are full."
+          runbook: docs/operators/alerts.md#plenarypacketsdropped
+
       - alert: PlenaryClusterBusy
         expr: avg by (job) (plenary_load_ratio) > 0.7
         for: 15m

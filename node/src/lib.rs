@@ -19,6 +19,7 @@ pub mod membership;
 mod memory;
 pub mod runtime;
 mod service_manager;
+mod socket_drops;
 mod storage;
 pub mod telemetry;
 mod ticks;

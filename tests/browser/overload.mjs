@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { WebSocket } from 'ws';
 
-import { eventually, hasShown, join, launch, receivesMedia, receivesVideos, reload, visit } from './lib/browser.mjs';
+import { eventually, hasShown, join, launch, newPage, receivesMedia, receivesVideos, reload, until, visit } from './lib/browser.mjs';
 import { crowd } from './lib/crowd.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
@@ -56,6 +57,42 @@ async function joinSignalling({ origin, meeting }, name) {
   return send;
 }
 
+/** In another meeting, seven people receive each other's videos, with more than 6 Mbit/s in total, until `stdin` ends. */
+async function startLoad(t, { origin, token }) {
+  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Load', meeting_type: 'instant', guests_allowed: true }, token);
+  await post(origin, `/api/meeting/${id}/start`, {}, token);
+  const load = spawn(process.env.CROWD_BIN, ['--meeting', id, ...[...'abcdefg'].map((name) => `${name}=${origin}`)], { stdio: ['pipe', 'ignore', 'inherit'] });
+  t.after(() => load.kill());
+  return load;
+}
+
+/** In the page: publishes a noisy picture by WHIP, which has no signalling that could limit it. */
+async function publishNoise({ meeting, sendEncodings }) {
+  const canvas = Object.assign(document.createElement('canvas'), { width: 640, height: 360 });
+  const sheet = canvas.getContext('2d');
+  setInterval(() => {
+    for (let count = 0; count < 60; count++) {
+      sheet.fillStyle = `hsl(${Math.random() * 360} 80% 50%)`;
+      sheet.fillRect(Math.random() * 640, Math.random() * 360, 30, 30);
+    }
+  }, 66);
+  const pc = (window.pc = new RTCPeerConnection());
+  pc.addTransceiver(canvas.captureStream().getVideoTracks()[0], { direction: 'sendonly', sendEncodings });
+  await pc.setLocalDescription();
+  const response = await fetch(`/whip/${meeting}?name=Noise`, { method: 'POST', headers: { 'content-type': 'application/sdp' }, body: pc.localDescription.sdp });
+  await pc.setRemoteDescription({ type: 'answer', sdp: await response.text() });
+}
+
+/** Waits for two seconds in which the page's bitrate in kbit/s meets a condition. */
+function sends(page, what, condition) {
+  const sent = () => page.evaluate(async () => [...(await window.pc.getStats()).values()].reduce((sum, one) => sum + (one.type === 'outbound-rtp' ? one.bytesSent : 0), 0));
+  return until(what, async () => {
+    const [before, began] = [await sent(), performance.now()];
+    await sleep(2_000);
+    return condition((8 * ((await sent()) - before)) / (performance.now() - began));
+  });
+}
+
 const counts = (page, count) => byId(page, 'people', `[data-count="${count}"]`).waitFor();
 const lists = (page, count) => byId(page, 'people-list', ` [aria-setsize="${count}"]`).waitFor();
 const showsPaused = (page, expected) =>
@@ -101,18 +138,14 @@ test('a page with a part of the roster counts, hears from and finds everyone', {
 
 test('a busy server says so, keeps the sound, and brings the videos back', { timeout: 180_000 }, async (t) => {
   const { node, open, each } = await start(t, 'bandwidth_mbps = 3', LOAD_LIMIT);
-  const { origin, token } = node;
+  const { origin } = node;
   const others = await crowd(node.meeting, { red: origin, green: origin, blue: origin, yellow: origin, cyan: origin });
   others.talk(['red']);
   await open();
   await each(join);
   await each((page, name) => receivesVideos(page, name, 5));
 
-  // In another meeting, seven people receive each other's videos, with more than 6 Mbit/s in total.
-  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Load', meeting_type: 'instant', guests_allowed: true }, token);
-  await post(origin, `/api/meeting/${id}/start`, {}, token);
-  const load = spawn(process.env.CROWD_BIN, ['--meeting', id, ...[...'abcdefg'].map((name) => `${name}=${origin}`)], { stdio: ['pipe', 'ignore', 'inherit'] });
-  t.after(() => load.kill());
+  const load = await startLoad(t, node);
   await each(async (page, name) => {
     await hasShown(page, 'notices', BUSY);
     await showsPaused(page, true);
@@ -130,6 +163,23 @@ test('a busy server says so, keeps the sound, and brings the videos back', { tim
   });
   await others.close();
 });
+
+const ENCODINGS = { 'single-layer': [{}], simulcast: [{ rid: 'l', scaleResolutionDownBy: 2 }, { rid: 'h', scaleResolutionDownBy: 1 }] };
+for (const [kind, sendEncodings] of Object.entries(ENCODINGS)) {
+  test(`${kind} publishers send less while the server is busy, and more afterwards`, { timeout: 240_000 }, async (t) => {
+    const { node, pages, each } = await start(t, 'bandwidth_mbps = 3', LOAD_LIMIT);
+    pages.push(await newPage(chromium), await newPage(firefox));
+    await each(async (page) => {
+      await page.goto(`${node.origin}/livez`);
+      await page.evaluate(publishNoise, { meeting: node.meeting, sendEncodings });
+    });
+    await each((page, name) => sends(page, `${name} sends much`, (kbps) => kbps > 400));
+    const load = await startLoad(t, node);
+    await each((page, name) => sends(page, `${name} sends little`, (kbps) => kbps < 200));
+    load.stdin.end();
+    await each((page, name) => sends(page, `${name} sends much again`, (kbps) => kbps > 400));
+  });
+}
 
 test('people wait for a full server, can cancel, and get in when there is room', { timeout: 180_000 }, async (t) => {
   const { node, pages, open, each } = await start(t, 'sessions_per_worker = 3', LOAD_LIMIT);

@@ -243,6 +243,24 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryWorkerStalling"}', value: 1 }] }
 
+  - name: PlenaryPacketsDropped
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_media_receive_dropped_total{job="plenary",instance="a",worker="0",socket="main"}', values: 0x12 9000x6 9000+1000x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryPacketsDropped"}', value: 1 }] }
+
+  - name: PlenaryPacketsDropped between nodes
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_link_receive_dropped_total{job="plenary",instance="a",link="media"}', values: 0x12 9000x6 9000+1000x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryPacketsDropped"}', value: 1 }] }
+
   - name: PlenaryClusterBusy
     interval: 1m
     input_series:

@@ -16,6 +16,9 @@ const BANDWIDTH: &str = "/sys/fs/cgroup/cpu";
 const FREEZER: &str = "/sys/fs/cgroup/freezer";
 const MEMORY: &str = "/sys/fs/cgroup/memory";
 
+/// The period in which Docker, Kubernetes and systemd limit CPU time (Linux `sched-bwc.rst`).
+pub const PERIOD: Duration = Duration::from_millis(100);
+
 /// The prefix of all group names.
 const PREFIX: &str = "plenary-bench-";
 

@@ -41,7 +41,7 @@ impl FaultControl {
     pub fn new(folder: &Path, library: &PreloadLibrary) -> Result<Self> {
         let path = folder.join("disturb.page");
         let page = File::options().create(true).truncate(true).write(true).open(&path)?;
-        page.write_all_at(&[0; 16], 0)?;
+        page.write_all_at(&[0; 24], 0)?;
         Ok(Self { path, page, library: library.clone() })
     }
 
@@ -66,6 +66,14 @@ impl FaultControl {
     /// When the file can't be written.
     pub fn set_sync_delay_ms(&self, ms: u64) -> Result<()> {
         self.page.write_all_at(&(ms * 1000).to_ne_bytes(), 8).context("disturb.page")
+    }
+
+    /// Limits the buffers of the sockets that the node opens from now on.
+    ///
+    /// # Errors
+    /// When the file can't be written.
+    pub fn set_socket_buffer_limit(&self, bytes: u64) -> Result<()> {
+        self.page.write_all_at(&bytes.to_ne_bytes(), 16).context("disturb.page")
     }
 }
 

@@ -49,9 +49,23 @@ spec:
       {{ $key }}: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- end }}
+      {{- $image := printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+      {{- if .Values.raiseSocketBuffers }}
+      # These limits belong to the host, so a pod's `sysctls` can't set them.
+      initContainers:
+        - name: socket-buffers
+          image: {{ $image }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command:
+            - sh
+            - -ec
+            - for limit in /proc/sys/net/core/[rw]mem_max; do [ `cat $limit` -ge 4194304 ] || echo 4194304 >$limit; done
+          securityContext: { privileged: true, runAsNonRoot: false, runAsUser: 0, readOnlyRootFilesystem: true }
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+      {{- end }}
       containers:
         - name: plenary
-          image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          image: {{ $image }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           command: [plenary, node, --config, /etc/plenary/plenary.toml]
           env:

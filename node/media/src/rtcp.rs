@@ -27,6 +27,7 @@ const NACK: u8 = 1;
 const TRANSPORT_WIDE: u8 = 15;
 const PLI: u8 = 1;
 const FIR: u8 = 4;
+const APPLICATION: u8 = 15;
 
 /// RFC 3550 §6.4.1: the length of the sender information.
 const SENDER_INFO: usize = 20;

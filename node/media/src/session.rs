@@ -60,6 +60,7 @@ use liveness::Liveness;
 use opaque_data::OpaqueChannels;
 pub(crate) use output::{Delivery, SessionOutput};
 use paths::Checks;
+pub(crate) use receiver::Cap;
 use receiver::Receiver;
 pub(crate) use slot::Slot;
 
@@ -423,6 +424,11 @@ impl Session {
         let is_sent = self.receiver.request_keyframe(now, mid, layer.rid);
         layer.keyframes_asked += u64::from(is_sent);
         is_sent
+    }
+
+    /// Limits what the client sends for the next second, or ends that limit.
+    pub(crate) fn set_cap(&mut self, now: Instant, cap: Option<Cap>) {
+        self.receiver.set_cap(now, cap);
     }
 
     /// The sizes of the layers in which the client publishes a source, as far as they are known.

@@ -233,7 +233,7 @@ impl Sfu {
 
     fn scale_video(&mut self, percent: u32, is_urgent: bool) {
         let mut steps = Vec::new();
-        self.shards.values().for_each(|shard| shard.list_steps(&self.sessions, &mut steps));
+        self.shards.values().for_each(|shard| shard.list_steps(self.now, &self.sessions, &mut steps));
         let has_effect = |level| steps.iter().any(|(step, saving)| *step < level && *saving > 0.0);
         let level = if percent == 100 {
             self.shedding
@@ -243,7 +243,7 @@ impl Sfu {
         let level = if is_urgent { level } else { level.min(self.shedding.max(Level::ESSENTIALS)) };
         let level = if has_effect(level) { level } else { Level::NONE };
         if std::mem::replace(&mut self.shedding, level) != level {
-            self.for_each_shard(|shard, _| shard.handle_shedding_change());
+            self.for_each_shard(Shard::handle_shedding_change);
         }
     }
 

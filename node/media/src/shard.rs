@@ -31,6 +31,7 @@ use speakers::Speakers;
 
 mod audio_copies;
 mod budget;
+mod caps;
 mod cascade;
 pub(crate) mod effects;
 mod forward;

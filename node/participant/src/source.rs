@@ -192,6 +192,14 @@ impl Source {
         }
     }
 
+    /// Limits the bitrate of all layers together.
+    pub(crate) fn cap(&mut self, bits: u32) {
+        match self {
+            Self::Audio(_) | Self::Clip(_) => {}
+            Self::Video(camera) => camera.cap(bits),
+        }
+    }
+
     /// Sets when the participant talks.
     pub(crate) fn set_speech(&mut self, speech: Speech) {
         match self {

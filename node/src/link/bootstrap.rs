@@ -126,7 +126,8 @@ pub(crate) async fn serve(listen: SocketAddr, responder: &Responder) -> Result<(
     // TLS needs a certificate, but nobody verifies this one.
     let identity = Identity::for_new_cluster(Uuid::now_v7(), NodeId::new(1), Clock::system().now())?;
     let (server, transport) = (tls::control_server(&identity)?, socket::control_transport(0));
-    let endpoint = &socket::open(&identity, Alpn::Join, listen, SOCKET_BUFFER, server, &transport)?;
+    let (endpoint, _) = socket::open(&identity, Alpn::Join, listen, SOCKET_BUFFER, server, &transport)?;
+    let endpoint = &endpoint;
     let acceptor = &Acceptor::new("control", identity.cluster(), Roster::default());
     let peers = stream::unfold((), |()| async move { Some((acceptor.next(endpoint).await?, ())) });
     // Each peer keeps its permit to the end, which bounds the number of connections.
@@ -186,7 +187,7 @@ mod tests {
         let identity = Identity::for_new_cluster(Uuid::now_v7(), NodeId::new(1), Clock::system().now()).unwrap();
         let (transport, listen) = (socket::control_transport(0), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
         let server = tls::control_server(&identity).unwrap();
-        let endpoint = socket::open(&identity, Alpn::Join, listen, SOCKET_BUFFER, server, &transport).unwrap();
+        let (endpoint, _) = socket::open(&identity, Alpn::Join, listen, SOCKET_BUFFER, server, &transport).unwrap();
         let client = socket::client(tls::any_server().unwrap(), &transport);
         let connecting = endpoint.connect_with(client, endpoint.local_addr().unwrap(), "member.plenary").unwrap();
         let (client, server) = tokio::join!(connecting, async { endpoint.accept().await.unwrap().await });

@@ -18,6 +18,7 @@ mod wire;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -98,6 +99,7 @@ pub struct PeerStats {
 pub struct ControlLink {
     identity: Arc<Identity>,
     dialler: Arc<Dialler>,
+    socket: OwnedFd,
     acceptor: Acceptor,
     targets: Mutex<BTreeMap<NodeId, Arc<Target>>>,
     client_streams: StreamConnections,
@@ -152,7 +154,7 @@ impl ControlLink {
         let transport = socket::control_transport(MAX_STREAMS);
         let server = tls::control_server(&identity)?;
         let client = ArcSwap::from_pointee(socket::client(tls::client(&identity, Alpn::Control)?, &transport));
-        let endpoint = socket::open(&identity, Alpn::Control, address, SOCKET_BUFFER, server, &transport)?;
+        let (endpoint, socket) = socket::open(&identity, Alpn::Control, address, SOCKET_BUFFER, server, &transport)?;
         let (addresses, accepted) = (Arc::clone(roster.addresses()), Arc::default());
         let acceptor = Acceptor::new("control", identity.cluster(), roster);
         let refusals = Arc::clone(&acceptor.refusals);
@@ -169,6 +171,7 @@ impl ControlLink {
         Ok(Self {
             identity,
             dialler,
+            socket,
             acceptor,
             targets,
             client_streams,
@@ -179,6 +182,11 @@ impl ControlLink {
             removed_nodes,
             started,
         })
+    }
+
+    /// The datagrams that did not fit into the socket's receive buffer.
+    pub(crate) fn socket_drops(&self) -> u64 {
+        crate::socket_drops::count(&self.socket)
     }
 
     #[must_use]

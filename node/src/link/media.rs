@@ -17,6 +17,7 @@ mod wire;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -136,6 +137,7 @@ pub enum SendError {
 pub struct MediaLink {
     shared: Arc<Shared>,
     acceptor: Acceptor,
+    socket: OwnedFd,
 }
 
 struct Shared {
@@ -163,7 +165,7 @@ impl MediaLink {
         let transport = socket::media_transport(pump::MAX_STREAMS);
         let server = tls::media_server(&identity)?;
         let client = ArcSwap::from_pointee(socket::client(tls::client(&identity, Alpn::Media)?, &transport));
-        let endpoint = socket::open(&identity, Alpn::Media, address, SOCKET_BUFFER, server, &transport)?;
+        let (endpoint, socket) = socket::open(&identity, Alpn::Media, address, SOCKET_BUFFER, server, &transport)?;
         let addresses = Arc::clone(roster.addresses());
         let acceptor = Acceptor::new("media", identity.cluster(), roster);
         let refusals = Arc::clone(&acceptor.refusals);
@@ -177,7 +179,7 @@ impl MediaLink {
             adding: Mutex::new(()),
         });
         shared.scope.spawn_loop(Arc::clone(&shared).accept(acceptor.clone(), endpoint));
-        Ok(Self { shared, acceptor })
+        Ok(Self { shared, acceptor, socket })
     }
 
     #[must_use]
@@ -258,6 +260,11 @@ impl MediaLink {
     #[must_use]
     pub fn stats(&self) -> Vec<LinkStats> {
         self.shared.peers.load().values().map(|peer| peer.stats()).collect()
+    }
+
+    /// The datagrams that did not fit into the socket's receive buffer.
+    pub(crate) fn socket_drops(&self) -> u64 {
+        crate::socket_drops::count(&self.socket)
     }
 
     /// The number of refused peers, by reason.

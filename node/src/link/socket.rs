@@ -1,6 +1,7 @@
 //! Sockets and QUIC transport settings of the endpoints.
 
 use std::net::SocketAddr;
+use std::os::fd::OwnedFd;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -51,7 +52,7 @@ const INITIAL_MTU: u16 = 1232;
 /// How soon MTU discovery runs again after a path has stopped carrying large datagrams.
 const MTU_RETRY: Duration = Duration::from_secs(5);
 
-/// Opens an endpoint that accepts and opens connections.
+/// Opens an endpoint that accepts and opens connections. Also returns its socket, for [`crate::socket_drops`].
 pub(crate) fn open(
     identity: &Identity,
     alpn: Alpn,
@@ -59,7 +60,7 @@ pub(crate) fn open(
     buffer_bytes: usize,
     server: QuicServerConfig,
     transport: &Arc<TransportConfig>,
-) -> Result<Endpoint, LinkError> {
+) -> Result<(Endpoint, OwnedFd), LinkError> {
     let config = self::server(server, transport);
     let attempt = || {
         let socket = socket2::Socket::new(
@@ -71,7 +72,9 @@ pub(crate) fn open(
         socket.set_recv_buffer_size(buffer_bytes)?;
         socket.set_send_buffer_size(buffer_bytes)?;
         socket.bind(&address.into())?;
+        let copy = OwnedFd::from(socket.try_clone()?);
         Endpoint::new(endpoint_config(identity, alpn), Some(config), socket.into(), Arc::new(quinn::TokioRuntime))
+            .map(|endpoint| (endpoint, copy))
     };
     attempt().map_err(|source| LinkError::Bind { endpoint: alpn.name(), address, source })
 }

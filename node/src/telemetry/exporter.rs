@@ -62,6 +62,10 @@ impl Exporter {
         let control = control.map(|peer| ("control", peer.node, peer.silence.is_none(), peer.rtt_micros));
         let media = self.media_link.stats().into_iter().filter(|link| self.media_link.needs(link.peer));
         let media = media.map(|link| ("media", link.peer, link.up, link.rtt_micros));
+        for (link, drops) in [("control", self.control_link.socket_drops()), ("media", self.media_link.socket_drops())]
+        {
+            samples.add_with("plenary_link_receive_dropped_total", &[("link", &link)], drops);
+        }
         for (link, peer, is_up, rtt_micros) in control.chain(media) {
             samples.add_with("plenary_link_up", &[("link", &link), ("peer", &peer)], u8::from(is_up));
             if let Some(micros) = rtt_micros {

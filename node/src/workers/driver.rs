@@ -20,6 +20,7 @@ mod mailbox;
 pub(crate) mod reachability;
 mod relay_outbox;
 mod socket;
+mod steering;
 mod tap_outbox;
 pub(crate) mod tcp;
 mod worker;

@@ -84,4 +84,8 @@ impl NodeLinks for RelaySender {
     fn send_reliable(&self, to: NodeId, bytes: Bytes) {
         let _ = self.0.send_reliable(to, bytes);
     }
+
+    fn socket_drops(&self) -> u64 {
+        self.0.socket_drops()
+    }
 }

@@ -1,4 +1,4 @@
-//! Media workers get less CPU time than a seminar needs.
+//! Media workers get less CPU time than a seminar needs, as on slow cores. `term/cpu_limit.rs` has a container's limit.
 
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use plenary_tests::bystanders::{Bystanders, Speech, hear, open_meeting};
 use plenary_tests::cgroup::{Group, thread_time};
 use plenary_tests::{Cluster, DEADLINE, DEFAULTS, now, report_duration, say, setting, until};
 
+/// Short, because a slow core never pauses.
 const PERIOD: Duration = Duration::from_millis(10);
 
 /// The audio packets of a second.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use plenary_tests::bystanders::{Bystanders, open_meeting};
-use plenary_tests::cgroup::Group;
+use plenary_tests::cgroup::{Group, PERIOD};
 use plenary_tests::student::Students;
 use plenary_tests::{Cluster, DEADLINE, DEFAULTS, now, say, setting, until};
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -23,7 +23,7 @@ async fn a_rush_waits_its_turn_and_then_survives_the_loss_of_its_node() -> Resul
     let mut cluster = Cluster::start_with(3, 1, DEFAULTS).await?;
     let (bystanders, (lecture, _)) = (Bystanders::start(&cluster).await?, open_meeting(&cluster, 1).await?);
     for (group, node) in groups.iter().zip(cluster.nodes()) {
-        group.limit(node.pid()?, SHARE, Duration::from_millis(10))?;
+        group.limit(node.pid()?, SHARE, PERIOD)?;
     }
     let term = async |cluster: &Cluster| anyhow::Ok(cluster.node(1).status().await?["raft"]["term"].take());
     let (mut epochs, first_term) = (cluster.node(1).epochs().await?, term(&cluster).await?);

@@ -1,14 +1,15 @@
-/* Preloaded into a node by the chaos harness: moves its wall clock and slows its syncs.
+/* Preloaded into a node by the chaos harness: moves its wall clock, slows its syncs and limits its socket buffers.
  *
- * DISTURB_PAGE names a file of two 64-bit numbers, which the harness writes while the node runs: nanoseconds that the
- * wall clock is off by, and microseconds that every sync takes longer. The monotonic clock is left alone, as it is when
- * an administrator or NTP sets the time. */
+ * DISTURB_PAGE names a file of three 64-bit numbers, which the harness writes while the node runs: nanoseconds that the
+ * wall clock is off by, microseconds that every sync takes longer, and the largest socket buffer in bytes (0 for any). The
+ * monotonic clock is left alone, as it is when an administrator or NTP sets the time. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
@@ -16,11 +17,13 @@
 struct page {
     volatile int64_t offset_ns;
     volatile uint64_t delay_us;
+    volatile int64_t buffer_max;
 };
 
 static const struct page none;
 static const struct page *page = &none;
 static int (*real_clock)(clockid_t, struct timespec *);
+static int (*real_setsockopt)(int, int, int, const void *, socklen_t);
 static int (*real_fsync)(int);
 static int (*real_fdatasync)(int);
 static int (*real_range)(int, off64_t, off64_t, unsigned int);
@@ -95,4 +98,12 @@ int fdatasync(int file) {
 int sync_file_range(int file, off64_t from, off64_t count, unsigned int flags) {
     delay();
     return REAL(real_range, "sync_file_range")(file, from, count, flags);
+}
+
+/* Does what net.core.rmem_max and wmem_max do, which would apply to the whole machine. */
+int setsockopt(int socket, int level, int name, const void *value, socklen_t length) {
+    int most = (int)page->buffer_max;
+    if (most != 0 && level == SOL_SOCKET && (name == SO_RCVBUF || name == SO_SNDBUF) && *(const int *)value > most)
+        value = &most;
+    return REAL(real_setsockopt, "setsockopt")(socket, level, name, value, length);
 }

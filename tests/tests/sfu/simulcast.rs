@@ -18,6 +18,7 @@ pub(crate) const VIDEO: Video = Video {
     layers: Layers::Three,
     temporal_layers: TemporalLayers::One,
     heeds_limits: false,
+    heeds_remb: true,
 };
 
 /// Subscribes to these cameras with these widths.

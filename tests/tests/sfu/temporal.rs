@@ -18,6 +18,7 @@ const VIDEO: Video = Video {
     layers: plenary_participant::Layers::One,
     temporal_layers: TemporalLayers::Three,
     heeds_limits: false,
+    heeds_remb: true,
 };
 
 /// The number of frames that arrived, and of those that could be decoded.

@@ -3,8 +3,8 @@
 use std::time::{Duration, SystemTime};
 
 use super::{
-    ARRIVAL_STEP, NACK, PAYLOAD_FEEDBACK, PLI, RECEIVER_REPORT, REFERENCE_STEP, ReportBlock, SENDER_REPORT,
-    TRANSPORT_FEEDBACK, TRANSPORT_WIDE, split, u32_at, wallclock::NTP_TO_UNIX,
+    APPLICATION, ARRIVAL_STEP, NACK, PAYLOAD_FEEDBACK, PLI, RECEIVER_REPORT, REFERENCE_STEP, ReportBlock,
+    SENDER_REPORT, TRANSPORT_FEEDBACK, TRANSPORT_WIDE, split, u32_at, wallclock::NTP_TO_UNIX,
 };
 use crate::rtp::{low_16, low_32};
 
@@ -89,6 +89,17 @@ impl Writer {
     /// RFC 4585 §6.3.1.
     pub(crate) fn keyframe_request(&mut self, ssrc: u32) {
         self.packet(PLI, PAYLOAD_FEEDBACK, |out| out.extend_from_slice(&ssrc.to_be_bytes()));
+    }
+
+    /// draft-alvestrand-rmcat-remb-03 §2.2: the most that the publisher may send, in bit/s.
+    pub(crate) fn maximum_bitrate(&mut self, bits: u32, ssrc: u32) {
+        // The mantissa has 18 bits.
+        let exponent = (u32::BITS - bits.leading_zeros()).saturating_sub(18);
+        self.packet(APPLICATION, PAYLOAD_FEEDBACK, |out| {
+            for word in [0, u32::from_be_bytes(*b"REMB"), 1 << 24 | exponent << 18 | bits >> exponent, ssrc] {
+                out.extend_from_slice(&word.to_be_bytes());
+            }
+        });
     }
 
     /// RFC 4585 §6.2.1. `sequences` ascend, and span at most 2,000 packets.

@@ -8,6 +8,7 @@
 //!
 //! **Invariant:** there is no timer while nothing arrives and nothing is missing.
 
+mod cap;
 mod layers;
 mod nack;
 mod random_loss;
@@ -29,8 +30,10 @@ use super::sdp::formats::{self, PayloadFormat};
 use super::sdp::offer::PublishLine;
 use crate::rtcp::receiver::{SenderInfo, Writer};
 use crate::rtp::{self, Header};
+pub(crate) use cap::Cap;
+use cap::LatestCap;
 use layers::Layers;
-use nack::Repair;
+use nack::{Missing, Repair};
 use stream::Stream;
 use transport::Arrivals;
 
@@ -82,6 +85,7 @@ pub(super) struct Receiver {
     arrivals: Arrivals,
     feedback_at: Option<Instant>,
     report_at: Instant,
+    cap: LatestCap,
     /// A lower bound for when [`Self::poll_rtcp`] has something to send.
     due: Option<Instant>,
 }
@@ -97,6 +101,7 @@ impl Receiver {
             arrivals: Arrivals::default(),
             feedback_at: None,
             report_at: now,
+            cap: LatestCap::default(),
             due: None,
         }
     }
@@ -254,6 +259,13 @@ impl Receiver {
         true
     }
 
+    /// Sets, renews or ends the cap. The publisher learns of a change with the next feedback.
+    pub(super) fn set_cap(&mut self, now: Instant, cap: Option<Cap>) {
+        if self.cap.set(now, cap) {
+            self.report_at = now;
+        }
+    }
+
     /// When [`Self::poll_rtcp`] is due.
     pub(super) const fn poll_timeout(&self) -> Option<Instant> {
         self.due
@@ -268,6 +280,9 @@ impl Receiver {
             self.report_at = now + REPORT_INTERVAL;
             let blocks = self.layers.all.iter_mut().filter_map(|layer| layer.stream.as_mut()?.report(now, layer.ssrc?));
             writer.reports(&blocks.collect::<Vec<_>>());
+            if let Some((bits, ssrc)) = self.cap.bits(now).and_then(|bits| Some((bits, self.layers.video_ssrc()?))) {
+                writer.maximum_bitrate(bits, ssrc);
+            }
         }
         for layer in &mut self.layers.all {
             let Some(ssrc) = layer.ssrc else { continue };
@@ -278,7 +293,11 @@ impl Receiver {
             let Some(stream) = &mut layer.stream else { continue };
             let missing = stream.missing.poll(now, stream.repair, round_trip, &self.arrivals.random_loss);
             if !missing.is_empty() {
-                writer.nack(ssrc, &missing);
+                if stream.repair == Repair::Audio || self.cap.wants_video(now) {
+                    writer.nack(ssrc, &missing);
+                } else {
+                    stream.missing = Missing::default();
+                }
             }
             if let Some(at) = stream.missing.poll_timeout() {
                 schedule(&mut self.due, at);

@@ -116,6 +116,7 @@ impl Shard {
         for id in self.tracks.keys().copied().collect::<Vec<_>>() {
             self.update_publisher(context, id);
         }
+        self.update_caps(context);
         if has_video {
             // The clients' available bandwidth changes over time too, so always select layers again.
             self.layers_changed = true;

@@ -1,11 +1,14 @@
 //! The order in which an overloaded worker gives up video. Audio is never given up.
 //!
-//! Each subscription has two steps: dropping to its cheapest layer, and pausing. All steps of a worker are ordered, and
+//! Each subscription has two steps: dropping to its cheapest layer or bitrate, and pausing. All steps of a worker are ordered, and
 //! those below its [`Level`] are taken. A level changes only on command, so varying bitrates cause no flicker.
+
+use std::time::Instant;
 
 use plenary_model::{Source, TrackId};
 
-use super::Shard;
+use super::caps::reduced_bitrate;
+use super::{Shard, ShardContext};
 use crate::bandwidth::allocation::{Subscription, bitrate_range};
 use crate::session::{Session, Sessions};
 
@@ -77,19 +80,23 @@ impl Shard {
     }
 
     /// Adds the steps of all subscriptions, each with the cost that it saves.
-    pub(crate) fn list_steps(&self, sessions: &Sessions, steps: &mut Vec<(Level, f64)>) {
+    pub(crate) fn list_steps(&self, now: Instant, sessions: &Sessions, steps: &mut Vec<(Level, f64)>) {
         for session in self.sessions.iter().filter_map(|key| sessions.get(*key)) {
             for (tile, (id, wanted)) in session.wanted_video.iter().enumerate() {
                 let Some(track) = self.tracks.get(id) else { continue };
-                let (least, most) =
-                    bitrate_range(&Subscription { wanted: *wanted, shapes: &track.shapes, ..Default::default() });
+                let shapes = track.uncapped_shapes(now);
+                let (least, most) = bitrate_range(&Subscription { wanted: *wanted, shapes, ..Default::default() });
+                // Only the worker of a publisher can cap it.
+                let is_local = sessions.key(id.session).is_some();
+                let least = if is_local { least.min(reduced_bitrate(id.source).into()) } else { least };
                 steps.extend(self.steps_of(session, tile, *id).into_iter().zip([most - least, least + TRACK_COST]));
             }
         }
     }
 
-    pub(crate) const fn handle_shedding_change(&mut self) {
+    pub(crate) fn handle_shedding_change(&mut self, context: &mut ShardContext<'_>) {
         self.layers_changed = true;
+        self.update_caps(context);
     }
 }
 

@@ -59,6 +59,8 @@ pub(super) struct Track {
     layers: Vec<Layer>,
     /// Size and bitrate of the layers, as far as the origin has reported them.
     pub(super) shapes: Vec<LayerShape>,
+    /// The shapes before the publisher got a cap, and until when they stand for its full bitrate.
+    pub(super) before_cap: Option<(Vec<LayerShape>, Instant)>,
     /// The budgets that each downstream peer reported.
     pub(super) downstream_budgets: BTreeMap<Peer, Budgets>,
     /// The sum of all budgets, and the sum last reported to each upstream peer.
@@ -109,6 +111,7 @@ impl Track {
             via: Vec::new(),
             layers: vec![Layer::default()],
             shapes: Vec::new(),
+            before_cap: None,
             downstream_budgets: BTreeMap::new(),
             budgets: Budgets::default(),
             reported: BTreeMap::new(),

@@ -55,3 +55,22 @@ fn the_active_speaker_is_paused_last_and_speech_never() {
     assert_eq!(after(&mut world, 200, false), (vec![1, 2, 3], false));
     assert!(!world.sfu(0).sheds_video());
 }
+
+#[test]
+fn publishers_are_asked_to_send_only_what_is_still_forwarded() {
+    let mut world = World::new(87, &[1]);
+    world.slots = (3, 3);
+    for tag in 1..=LISTENER {
+        world.join(tag, 0);
+        world.client(tag).set_level(if tag == SPEAKER { -20 } else { -90 });
+        let max = if tag == LISTENER { 3 } else { 0 };
+        world.interest(tag, Interest { video: VideoInterest::Speakers { max }, audio: true });
+    }
+    let mut caps = |percent| {
+        after(&mut world, percent, false);
+        [SPEAKER, 1].map(|tag| world.client(tag).cap.map(|bits| bits / 1_000))
+    };
+    assert_eq!(caps(200), [None, None]);
+    assert_eq!(caps(50), [Some(214), Some(94)]);
+    assert!(caps(200).iter().all(|cap| *cap > Some(50_000)));
+}

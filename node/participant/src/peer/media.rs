@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use plenary_protocol::SourceName;
+use str0m::bwe::BweKind;
 use str0m::media::{KeyframeRequest, KeyframeRequestKind, Mid, SenderFeedback};
 use str0m::rtp::{ExtensionValues, RtpPacket, RtpWrite, Ssrc};
 use str0m::{Event, IceConnectionState};
@@ -74,6 +75,8 @@ impl Publication {
         self.awaits_source = false;
         if let Some(mut source) = old.source.take() {
             source.request_keyframe(None);
+            // A REMB applies to one connection.
+            source.cap(u32::MAX);
             self.source = Some(source);
             (self.published.active, self.published.muted) = (old.published.active, old.published.muted);
         }
@@ -113,6 +116,7 @@ impl Peer {
             Event::Closed => self.lose_media("the node closed the media connection"),
             Event::RtpPacket(packet) => self.handle_rtp(&packet),
             Event::KeyframeRequest(request) => self.handle_keyframe_request(request),
+            Event::EgressBitrateEstimate(BweKind::Remb { estimate, .. }) => self.handle_remb(estimate.as_u64()),
             Event::SenderFeedback(feedback) => self.handle_sender_report(&feedback),
             _ => {}
         }
@@ -266,6 +270,16 @@ impl Peer {
                 source.request_keyframe(asked.map(|stream| stream.layer));
             }
         }
+    }
+
+    /// The videos that are being sent share the bitrate.
+    fn handle_remb(&mut self, bits: u64) {
+        let is_sent_video = |one: &&Publication| {
+            one.due().is_some() && one.source.as_ref().is_some_and(|source| source.picture_interval().is_some())
+        };
+        let videos = self.publications.iter().filter(is_sent_video).count().max(1);
+        let share = u32::try_from(bits / videos as u64).unwrap_or(u32::MAX);
+        self.publications.iter_mut().filter_map(|one| one.source.as_mut()).for_each(|source| source.cap(share));
     }
 
     fn handle_sender_report(&mut self, feedback: &SenderFeedback) {

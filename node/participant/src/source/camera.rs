@@ -41,6 +41,9 @@ struct Encoding {
     name: SourceName,
     video: Video,
     sizes: FrameSizes,
+    /// The bitrate that the subscribers can receive, and the layer's part of the latest REMB.
+    limit: u32,
+    share: u32,
     keyframe_wanted: bool,
     frame: u32,
     since_keyframe: u32,
@@ -83,16 +86,28 @@ impl Camera {
 
     /// Limits the bitrate of a layer, if the camera respects limits.
     pub(super) fn limit(&mut self, layer: usize, most: Option<u32>) {
-        let Some(Encoding { video, sizes, .. }) = self.encodings.get_mut(layer) else { return };
-        if video.heeds_limits {
-            sizes.set_bitrate(*video, most.map_or(video.bitrate, |most| most.min(video.bitrate)));
+        let Some(encoding) = self.encodings.get_mut(layer).filter(|encoding| encoding.video.heeds_limits) else {
+            return;
+        };
+        encoding.limit = most.unwrap_or(u32::MAX);
+        encoding.update_bitrate();
+    }
+
+    /// Divides a total bitrate among the layers as browsers do: the smallest comes first, and others stop without enough.
+    pub(super) fn cap(&mut self, mut left: u32) {
+        for encoding in self.encodings.iter_mut().filter(|encoding| encoding.video.heeds_remb) {
+            let was_stopped = encoding.is_stopped();
+            encoding.share = left.min(encoding.video.bitrate);
+            left -= encoding.share;
+            encoding.keyframe_wanted |= was_stopped;
+            encoding.update_bitrate();
         }
     }
 
     pub(super) fn capture(&mut self, now: Instant, mut send: impl FnMut(MediaPacket<'_>)) -> bool {
         let Some((captured, rtp_time)) = self.cadence.next(now) else { return false };
         let unix = self.epoch.unix(captured);
-        for (layer, encoding) in self.encodings.iter_mut().enumerate() {
+        for (layer, encoding) in self.encodings.iter_mut().enumerate().filter(|(_, encoding)| !encoding.is_stopped()) {
             let rtp_time = rtp_time.wrapping_add(encoding.rtp_shift);
             encoding.capture(unix, self.pattern.as_deref(), |payload, marker| {
                 send(MediaPacket { payload, rtp_time, captured, marker, level: None, layer });
@@ -114,6 +129,8 @@ impl Encoding {
             name,
             video,
             sizes: FrameSizes::new(video, u64::from(layer) << 8 | name as u64),
+            limit: u32::MAX,
+            share: video.bitrate,
             keyframe_wanted: true,
             frame: 0,
             since_keyframe: 0,
@@ -122,6 +139,14 @@ impl Encoding {
             tl0,
             buffer: Vec::new(),
         }
+    }
+
+    const fn is_stopped(&self) -> bool {
+        self.layer > 0 && self.share < self.video.bitrate / 2
+    }
+
+    fn update_bitrate(&mut self) {
+        self.sizes.set_bitrate(self.video, self.limit.min(self.share));
     }
 
     /// Generates the next frame. Calls `send` with the payload and the RTP marker bit of each packet.

@@ -22,6 +22,8 @@ pub struct Video {
     /// Whether the source reduces its bitrate when no subscriber has the bandwidth for it, as browsers do. Measurements
     /// need a constant bitrate.
     pub heeds_limits: bool,
+    /// Whether the source sends less when an overloaded node asks for that (REMB), as browsers do and OBS does not.
+    pub heeds_remb: bool,
 }
 
 impl Default for Video {
@@ -36,6 +38,7 @@ impl Default for Video {
             layers: Layers::default(),
             temporal_layers: TemporalLayers::default(),
             heeds_limits: false,
+            heeds_remb: true,
         }
     }
 }

@@ -58,12 +58,10 @@ pub(super) struct Flv {
 }
 
 impl Encoder {
-    /// Timestamps and segment numbers begin at the stream's age, so that they never go back in a takeover. The previous
-    /// encoder was [`DELAY`](super::production::DELAY) behind that age. This gap has room for its last AAC frame, which
-    /// outlasts the video, and for this encoder's priming frame, which precedes it.
+    /// Timestamps and segment numbers begin at the stream's age, so that they never go back in a takeover.
     pub(super) async fn start(workspace: &Workspace, prefix: &str, age_ms: u64) -> io::Result<(Self, ChildStdout)> {
-        // The added second keeps the priming frame's timestamp positive. Rounding to seconds could use up the gap, and
-        // tenths are the smallest unit that is exact in frames, samples and milliseconds.
+        // The added second keeps the timestamp of AAC's priming frame positive. Tenths are the smallest unit that is exact
+        // in frames, samples and milliseconds.
         let (first, tenths) = (age_ms / 1_000 + 1, age_ms % 1_000 / 100);
         let (mut rates, mut outputs) = (String::new(), String::new());
         for (number, (height, kbps)) in SIZES.into_iter().enumerate() {
@@ -100,6 +98,11 @@ impl Encoder {
         drop(self.input);
         self.ffmpeg.finish().await
     }
+}
+
+/// The lowest age at which an encoder's first segment has this number.
+pub(super) const fn age_ms_of(number: u64) -> u64 {
+    number.saturating_sub(1) * 1_000
 }
 
 pub(super) async fn is_playable(workspace: &Workspace) -> bool {

@@ -1,5 +1,6 @@
 //! The playlists that viewers get (RFC 8216). A stream has one list of segments for all its sizes and encoders.
 
+use std::cmp::Ordering;
 use std::collections::VecDeque;
 use std::fmt::Write;
 
@@ -56,9 +57,19 @@ impl Playlist {
         }
     }
 
-    /// Whether `segment` comes after all segments of this playlist.
+    /// Whether `segment` comes after all segments of this playlist, without overlapping the last one.
     pub(super) fn precedes(&self, segment: &Segment) -> bool {
-        self.segments.back().is_none_or(|last| last.position() < segment.position())
+        self.segments.back().is_none_or(|last| match last.epoch.cmp(&segment.epoch) {
+            Ordering::Less => segment.number >= self.successors_number(),
+            Ordering::Equal => segment.number > last.number,
+            Ordering::Greater => false,
+        })
+    }
+
+    /// The lowest number at which another encoder can continue. A segment begins up to 0.9 s after its number, lasts a
+    /// second, and its AAC frames stick out by up to 22 ms at each end.
+    pub(super) fn successors_number(&self) -> u64 {
+        self.segments.back().map_or(0, |last| last.number + 2)
     }
 
     /// The epoch of the last segment's encoder.

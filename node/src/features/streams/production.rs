@@ -18,6 +18,7 @@ use super::cast::Cast;
 use super::encoder::{self, Encoder, Flv};
 use super::files::CAPTIONS;
 use super::slides::SlidePicture;
+use super::store::SINCE_VERSION;
 use super::studio::Studio;
 use super::supervise::Progress;
 use super::target::Target;
@@ -29,6 +30,9 @@ use crate::workers::tap::Tap;
 
 /// The stream runs this far behind the call, which leaves time for retransmissions and for starting a decoder.
 pub(super) const DELAY: Duration = Duration::from_millis(500);
+
+/// How long a successor's start waits for the remaining holders, once one has sent the playlist.
+const HOLDER_PATIENCE: Duration = Duration::from_millis(100);
 
 /// How often consents, tracks, targets and captions are read from the directory.
 const FOLLOW_FRAMES: u64 = 3;
@@ -51,8 +55,9 @@ impl Streamer {
         let (state, prefix) = (self.directory.read_local(), task.prefix());
         let scratch = ScratchFolder::new(&self.settings.folder.join(&prefix))?;
         let Some((stream, meeting)) = task.find(&state).zip(state.meeting(task.meeting)) else { return Ok(scratch) };
-        let (age_ms, tap) = (self.clock.now().millis_since(stream.started_at), self.taps.open(meeting.room));
+        let (started_at, tap) = (stream.started_at, self.taps.open(meeting.room));
         drop(state);
+        let age_ms = self.earliest_age_ms(task).await.unwrap_or(0).max(self.clock.now().millis_since(started_at));
         let workspace = Workspace { folder: scratch.0.clone(), memory_bytes: self.settings.memory_bytes };
         let flv = Arc::new(Flv::default());
         let (encoder, output) = Encoder::start(&workspace, &prefix, age_ms).await.context("ffmpeg can't be started")?;
@@ -69,6 +74,17 @@ impl Streamer {
             never = forward => never,
         }
         Ok(scratch)
+    }
+
+    /// Where a successor can continue the holders' playlist. The previous encoder's clock may be ahead of this node's.
+    pub(super) async fn earliest_age_ms(&self, task: Task) -> Option<u64> {
+        let link = {
+            let state = self.directory.read_local();
+            task.find(&state).filter(|stream| stream.is_reassigned && state.cluster_version() >= SINCE_VERSION)?;
+            state.watch_link(task.meeting)?.secret.digest
+        };
+        let playlist = self.newest_playlist(link, task.meeting, Some(task.stream), HOLDER_PATIENCE);
+        Some(encoder::age_ms_of(timeout(HOLDER_PATIENCE * 5, playlist).await.ok()??.successors_number()))
     }
 
     async fn pace(

@@ -10,6 +10,8 @@ pub(super) struct Counters {
     pub(super) malformed_frames: Counter,
     pub(super) ring_drops: Counter,
     pub(super) send_drops: Counter,
+    pub(super) speech_drops: Counter,
+    pub(super) main_drops: Counter,
     pub(super) stalls: Counter,
     pub(super) shedding: Gauge,
     pub(super) handshake_drops: Counter,
@@ -24,10 +26,14 @@ pub(super) struct Counters {
 impl Counters {
     pub(super) fn new(index: u16) -> Self {
         let index = index.to_string();
+        let drops = |socket: &'static str| counter!("plenary_media_receive_dropped_total", "worker" => index.clone(), "socket" => socket);
+        let (speech_drops, main_drops) = (drops("speech"), drops("main"));
         let counters = Self {
             malformed_frames: counter!("plenary_relay_malformed_frames_total", "worker" => index.clone()),
             ring_drops: counter!("plenary_relay_ring_dropped_total", "worker" => index.clone()),
             send_drops: counter!("plenary_media_send_dropped_total", "worker" => index.clone()),
+            speech_drops,
+            main_drops,
             stalls: counter!("plenary_media_worker_stalls_total", "worker" => index.clone()),
             shedding: gauge!("plenary_media_worker_overloaded", "worker" => index.clone()),
             handshake_drops: counter!("plenary_media_handshake_dropped_total", "worker" => index.clone()),

@@ -2,7 +2,8 @@
 //!
 //! Speech waits for at most two turns, so the video of each turn is rationed. If the rest keeps waiting, subscribers
 //! get less video. Utilisation can't decide that: a worker without idle time sends larger batches, and so carries twice
-//! as much.
+//! as much. A CPU limit stops a worker for a part of each period. That is an overload if work is carried over from one
+//! period to the next, or if a receive buffer can't hold what arrives meanwhile.
 
 use std::time::{Duration, Instant};
 
@@ -17,9 +18,19 @@ const RATION: (usize, usize) = (64, 4_000);
 /// A turn is late if it leaves input that has waited this long.
 const LATE: Duration = Duration::from_millis(150);
 
-/// Whenever turns have been late for this long without catching up, video is cut to this percentage. No turn counts for
-/// more than two `TURN`s, since a long one can be a stalled machine.
+/// Whenever turns have been late for this long without catching up, video is cut to this percentage.
 const CUT: (Duration, u32) = (Duration::from_millis(150), 60);
+
+/// A single long turn can be a stalled machine, so it counts for only the first duration. If the next one follows within
+/// `LATE`, the worker is being throttled, and a turn counts for up to the second: the usual period of a CPU limit.
+const LONG_TURN: (Duration, Duration) = (Duration::from_millis(40), Duration::from_millis(100));
+
+/// How often the worker reports [`Drops`].
+pub(super) const DROP_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Video is cut after this many reports in a row in which speech, or more than this percentage of all datagrams, was dropped.
+/// Retransmissions repair less than that, and what a single pause or burst has cost.
+const OVERFLOW: (u32, u64) = (3, 2);
 
 /// After this many cuts in a row, or periods above the bandwidth, speakers and shared screens are paused too.
 const URGENT_CUTS: u32 = 10;
@@ -60,6 +71,14 @@ pub(super) struct Turn {
     pub(super) video_delay: Option<Duration>,
 }
 
+/// The datagrams that the kernel has dropped since the previous report, and those that the worker has received.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Drops {
+    pub(super) speech: u64,
+    pub(super) other: u64,
+    pub(super) received: u64,
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Governor {
     /// By how much the ration is below the largest.
@@ -68,6 +87,10 @@ pub(super) struct Governor {
     behind: Duration,
     /// For how long turns have been late, and the lag at the first of them.
     late: Option<(Duration, Duration)>,
+    /// When the latest long turn ended.
+    long_turn_end: Option<Instant>,
+    /// The number of reports in a row with too many drops.
+    overflows: u32,
     cuts_in_a_row: u32,
     /// When the period began, and its longest lag.
     period: Option<(Instant, Duration)>,
@@ -85,6 +108,12 @@ impl Governor {
         RATION.1 - self.saved
     }
 
+    /// How many batches of datagrams other than speech the next turn may read from a socket. Reading video takes time too,
+    /// and a throttled worker must get back to speech before it is stopped again.
+    pub(super) const fn batches(&self) -> usize {
+        self.ration() / RATION.0
+    }
+
     /// `sheds` says whether any video is held back.
     pub(super) fn handle_turn(
         &mut self,
@@ -93,17 +122,17 @@ impl Governor {
         used: impl FnOnce() -> Utilisation,
     ) -> Option<Input<'static>> {
         if turn.busy > TURN {
-            self.saved = RATION.1 - (self.ration() / 2).max(RATION.0);
-        } else if turn.video_delay.is_some() {
+            let divisor = usize::try_from(turn.busy.as_micros().div_ceil(TURN.as_micros())).unwrap_or(usize::MAX);
+            self.saved = RATION.1 - (self.ration() / divisor).max(RATION.0);
+        } else if turn.video_delay.is_some() || turn.is_behind {
             self.saved = self.saved.saturating_sub(self.ration() / 8);
         }
-        let busy = turn.busy.min(2 * TURN);
+        let busy = self.counted(turn);
         self.behind = if turn.is_behind { self.behind + busy } else { Duration::ZERO };
         let lag = self.behind.max(turn.video_delay.unwrap_or_default());
         self.late = (lag >= LATE).then(|| self.late.map_or((busy, lag), |(time, first)| (time + busy, first)));
         if self.late.take_if(|(time, _)| *time >= CUT.0).is_some_and(|(_, first)| lag >= first) {
-            (self.period, self.cuts_in_a_row) = (None, self.cuts_in_a_row + 1);
-            return Some(self.cut(CUT.1));
+            return Some(self.cut_for_overload());
         }
         let (since, peak) = self.period.get_or_insert((turn.end, lag));
         *peak = lag.max(*peak);
@@ -111,6 +140,26 @@ impl Governor {
         let (_, peak) = self.period.take_if(|_| is_over)?;
         self.saved = self.saved.saturating_sub(self.ration() / 4);
         self.end_period(peak, sheds, used())
+    }
+
+    /// Speech has its own buffer, so there is time to see whether the drops go on.
+    pub(super) fn handle_drops(&mut self, drops: Drops) -> Option<Input<'static>> {
+        let has_overflowed = drops.speech > 0 || 100 * drops.other > OVERFLOW.1 * drops.received;
+        self.overflows = if has_overflowed { self.overflows + 1 } else { 0 };
+        (self.overflows >= OVERFLOW.0).then(|| self.cut_for_overload())
+    }
+
+    fn counted(&mut self, turn: Turn) -> Duration {
+        if turn.busy <= LONG_TURN.0 {
+            return turn.busy;
+        }
+        let is_throttled = self.long_turn_end.replace(turn.end).is_some_and(|end| turn.end < end + turn.busy + LATE);
+        turn.busy.min(if is_throttled { LONG_TURN.1 } else { LONG_TURN.0 })
+    }
+
+    fn cut_for_overload(&mut self) -> Input<'static> {
+        (self.period, self.overflows, self.cuts_in_a_row) = (None, 0, self.cuts_in_a_row + 1);
+        self.cut(CUT.1)
     }
 
     fn end_period(&mut self, lag: Duration, sheds: bool, used: Utilisation) -> Option<Input<'static>> {
@@ -129,7 +178,7 @@ impl Governor {
         }
         let is_settled = self.calm > 1 || shared >= 200;
         // Keyframes make video wait even on a worker with idle time.
-        let keeps_up = lag < LATE / 4 || own >= 150;
+        let keeps_up = (lag < LATE / 4 || own >= 150) && self.overflows == 0;
         if sheds && self.hold == 0 && keeps_up && shared > 100 && is_settled {
             (self.calm, self.has_grown) = (0, true);
             return Some(Input::ScaleVideo { percent: own.clamp(GROWTH.0, GROWTH.1).min(shared), is_urgent: false });
@@ -182,6 +231,38 @@ mod tests {
             assert!(sent[1..].windows(2).filter(|pair| pair[1] < pair[0]).count() <= 1 + seconds / 30, "{sent:.2?}");
             assert!(sent[seconds + 9] >= 1.0, "{sent:.2?}");
         }
+    }
+
+    /// The number of cuts after turns of these durations in milliseconds, each of which leaves input unread or not.
+    fn cuts(turns: &[(u64, bool)], times: usize) -> usize {
+        let (mut governor, mut end) = (Governor::default(), clock());
+        let mut cuts = |(millis, is_behind): (u64, bool)| {
+            let busy = Duration::from_millis(millis);
+            end += busy;
+            governor
+                .handle_turn(Turn { end, busy, is_behind, video_delay: None }, false, Utilisation::default)
+                .is_some()
+        };
+        turns.repeat(times).into_iter().filter(|turn| cuts(*turn)).count()
+    }
+
+    #[test]
+    fn throttling_costs_video_only_if_the_worker_does_not_catch_up() {
+        assert_eq!(cuts(&[(100, true)], 4), 1);
+        assert_eq!(cuts(&[(90, true), (5, true), (5, false)], 100), 0, "in every period");
+        assert_eq!(cuts(&[(95, true), (5, true), (95, true), (5, false)], 50), 0, "in every other period");
+        assert_eq!(cuts(&[(450, true), (10, true), (10, true), (10, false)], 1), 0, "a stalled machine");
+    }
+
+    #[test]
+    fn only_drops_that_go_on_cost_video() {
+        let cuts = |reports: &[(u64, u64)]| {
+            let mut governor = Governor::default();
+            let drops = reports.repeat(6).into_iter().map(|(speech, other)| Drops { speech, other, received: 1_000 });
+            drops.filter_map(|drops| governor.handle_drops(drops)).count()
+        };
+        assert_eq!([cuts(&[(0, 50)]), cuts(&[(1, 0)])], [2, 2]);
+        assert_eq!([cuts(&[(0, 10)]), cuts(&[(50, 500), (50, 500), (0, 0)])], [0, 0]);
     }
 
     #[test]

@@ -17,6 +17,10 @@ pub trait NodeLinks: Send + Sync + 'static {
     fn send_datagrams(&self, to: NodeId, frames: Vec<Bytes>);
     /// Sends a frame that must arrive in order. If that is impossible, the link is closed and opened again.
     fn send_reliable(&self, to: NodeId, frame: Bytes);
+    /// How many datagrams from other nodes have not fitted into the receive buffer.
+    fn socket_drops(&self) -> u64 {
+        0
+    }
 }
 
 pub(super) struct RelayOutbox {
@@ -28,6 +32,10 @@ pub(super) struct RelayOutbox {
 impl RelayOutbox {
     pub(super) const fn new(links: Arc<dyn NodeLinks>) -> Self {
         Self { links, batches: Vec::new() }
+    }
+
+    pub(super) fn socket_drops(&self) -> u64 {
+        self.links.socket_drops()
     }
 
     pub(super) fn send(&mut self, node: NodeId, frame: &Frame) {

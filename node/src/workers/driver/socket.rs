@@ -8,7 +8,9 @@ use plenary_media::io::Train;
 use quinn_udp::{BATCH_SIZE, RecvMeta, Transmit, UdpSockRef, UdpSocketState};
 use rustix::net::addr::SocketAddrArg;
 use rustix::net::{MMsgHdr, SendAncillaryBuffer, SendFlags, sendmmsg};
-use socket2::{Domain, Protocol, Socket, Type};
+use socket2::{Domain, Protocol, SockRef, Socket, Type};
+
+use super::steering;
 
 /// The socket buffer size in each direction: about 100 ms at 300 Mbit/s. The kernel may grant less.
 const SOCKET_BUFFER: usize = 4 * 1024 * 1024;
@@ -29,6 +31,8 @@ pub struct BoundSocket {
     state: UdpSocketState,
     /// The address of the ICE host candidate.
     advertised: SocketAddr,
+    /// See [`Self::split_off_speech`].
+    pub(super) is_for_speech: bool,
 }
 
 impl BoundSocket {
@@ -37,17 +41,30 @@ impl BoundSocket {
     /// # Errors
     /// [`SocketError`] when the system refuses.
     pub fn bind(listen: SocketAddr, advertise: Option<IpAddr>) -> Result<Self, SocketError> {
-        let fault = |source| SocketError { address: listen, source };
-        let socket = Socket::new(Domain::for_address(listen), Type::DGRAM, Some(Protocol::UDP)).map_err(fault)?;
+        Self::open(listen, advertise, false).map_err(|source| SocketError { address: listen, source })
+    }
+
+    /// Opens a second socket on the same port, which receives audio and STUN from now on. The port is shared only now, so
+    /// that binding it has failed if another process uses it.
+    pub(super) fn split_off_speech(&self) -> io::Result<Self> {
+        SockRef::from(&self.socket).set_reuse_port(true)?;
+        let speech = Self::open(self.socket.local_addr()?, Some(self.advertised.ip()), true)?;
+        steering::attach(&speech.socket)?;
+        Ok(speech)
+    }
+
+    fn open(listen: SocketAddr, advertise: Option<IpAddr>, is_for_speech: bool) -> io::Result<Self> {
+        let socket = Socket::new(Domain::for_address(listen), Type::DGRAM, Some(Protocol::UDP))?;
+        socket.set_reuse_port(is_for_speech)?;
         // Best effort: the system limits the size.
         let _ = socket.set_recv_buffer_size(SOCKET_BUFFER);
         let _ = socket.set_send_buffer_size(SOCKET_BUFFER);
-        socket.bind(&listen.into()).map_err(fault)?;
+        socket.bind(&listen.into())?;
         let socket: UdpSocket = socket.into();
-        let state = UdpSocketState::new(UdpSockRef::from(&socket)).map_err(fault)?;
-        let bound = socket.local_addr().map_err(fault)?;
+        let state = UdpSocketState::new(UdpSockRef::from(&socket))?;
+        let bound = socket.local_addr()?;
         let advertised = SocketAddr::new(advertise.unwrap_or_else(|| bound.ip()), bound.port());
-        Ok(Self { socket, state, advertised })
+        Ok(Self { socket, state, advertised, is_for_speech })
     }
 
     /// The address announced to clients.
@@ -59,6 +76,11 @@ impl BoundSocket {
     /// The file descriptor to pass to `poll`.
     pub(super) fn fd(&self) -> BorrowedFd<'_> {
         self.socket.as_fd()
+    }
+
+    /// The datagrams that did not fit into the receive buffer.
+    pub(super) fn drops(&self) -> u64 {
+        crate::socket_drops::count(&self.socket)
     }
 
     /// Receives one batch and passes each datagram to `take`. Returns whether the batch was full, in which case more
@@ -141,6 +163,39 @@ impl ReceiveBuffers {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Waits for `count` datagrams. Returns the first two bytes of each.
+    fn received(socket: &BoundSocket, count: usize) -> Vec<[u8; 2]> {
+        let (mut got, mut buffers) = (Vec::new(), ReceiveBuffers::new());
+        while got.len() < count {
+            let mut fds = [rustix::event::PollFd::from_borrowed_fd(socket.fd(), rustix::event::PollFlags::IN)];
+            let deadline = rustix::event::Timespec { tv_sec: 30, tv_nsec: 0 };
+            assert_eq!(rustix::event::poll(&mut fds, Some(&deadline)), Ok(1), "only {got:?} have arrived");
+            socket.receive(&mut buffers, |_, datagram| got.push([datagram[0], datagram[1]]));
+        }
+        got
+    }
+
+    #[test]
+    fn speech_and_stun_arrive_while_video_overflows_its_buffer() {
+        let main = BoundSocket::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).unwrap();
+        let (speech, client) = (main.split_off_speech().unwrap(), UdpSocket::bind("127.0.0.1:0").unwrap());
+        assert!(BoundSocket::bind(main.advertised(), None).is_err(), "another node can't share the port");
+        SockRef::from(&main.socket).set_recv_buffer_size(20_000).unwrap();
+        let send = |head: [u8; 2], length: usize| {
+            client.send_to(&[&head[..], &vec![0; length - 2]].concat(), main.advertised()).unwrap();
+        };
+        // VP8, Chromium's H.264, RTCP and DTLS.
+        let others = [([0x90, 96], 80), ([0x90, 109], 1_100), ([0x80, 201], 80), ([23, 111], 80)];
+        others.into_iter().for_each(|(head, length)| send(head, length));
+        (0..100).for_each(|_| send([0x90, 96], 1_100));
+        // Opus with a marker, Firefox's Opus, RED and STUN.
+        let urgent = [([0x90, 0x80 | 111], 80), ([0x90, 109], 80), ([0x90, 63], 700), ([0, 1], 100)];
+        urgent.into_iter().for_each(|(head, length)| send(head, length));
+        assert_eq!(received(&speech, 4), urgent.map(|(head, _)| head));
+        assert_eq!(received(&main, 4)[..4], others.map(|(head, _)| head));
+        assert!(speech.drops() == 0 && (50..100).contains(&main.drops()), "{}", main.drops());
+    }
 
     #[test]
     fn trains_arrive_as_their_datagrams_in_order_even_if_one_is_refused() {

@@ -17,6 +17,7 @@ use plenary_media::io::{Command, Input, Output, Path, Peer, SessionEvent, Train,
 use plenary_media::relay::{Frame, Reliability, wire};
 use tokio::sync::mpsc;
 
+use self::overload::Intake;
 use super::counters::Counters;
 use super::fence::Fence;
 use super::governor::{Governor, Turn};
@@ -74,6 +75,8 @@ pub(super) struct Parts {
     pub(super) siblings: Vec<Mailbox>,
     pub(super) index: u16,
     pub(super) relay: RelayOutbox,
+    /// The relayed packets that all workers have received, as each last reported them.
+    pub(super) all_relayed: Arc<AtomicU64>,
     pub(super) reachability: Arc<Reachability>,
     pub(super) gauges: Arc<WorkerGauges>,
     pub(super) fence: Arc<Fence>,
@@ -114,6 +117,8 @@ pub(super) struct Worker {
     video_delay: Option<Duration>,
     /// When the thread's runnable time was last read, and its value.
     runnable: Option<(Instant, Duration)>,
+    /// When the drops were last read, and the totals then.
+    intake: (Instant, Intake),
     counters: Counters,
 }
 
@@ -165,6 +170,7 @@ impl Worker {
             gauged_bytes: 0,
             video_delay: None,
             runnable: None,
+            intake: (clock(), Intake::default()),
             counters,
         }
     }
@@ -203,6 +209,7 @@ impl Worker {
                 is_behind,
                 video_delay: self.video_delay,
             });
+            self.check_drops(now);
             if turn > STALL {
                 self.counters.stalls.increment(1);
             }

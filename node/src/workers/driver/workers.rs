@@ -101,7 +101,7 @@ impl Workers {
         let gauges: Vec<Arc<WorkerGauges>> = (0..count).map(|_| Arc::default()).collect();
         let (certificate, fence) = (generate_certificate(), Arc::<Fence>::default());
         let (mut threads, panicked) = (Vec::new(), CancellationToken::new());
-        let reachability = Arc::<Reachability>::default();
+        let (reachability, all_relayed) = (Arc::<Reachability>::default(), Arc::default());
         let tcp_addresses = bound_listeners.iter().map(|listener| listener.host_candidate().address()).collect();
         for ((index, sockets), inbox) in (0..count).zip(bound).zip(inboxes) {
             let udp = addresses[usize::from(index)].iter().copied().map(HostCandidate::Udp);
@@ -119,11 +119,12 @@ impl Workers {
             };
             let parts = Parts {
                 sfu: Sfu::new(clock(), settings, certificate.clone()),
-                sockets: sockets.into(),
+                sockets: with_speech_sockets(sockets),
                 inbox,
                 siblings: mailboxes.clone(),
                 index,
                 relay: RelayOutbox::new(Arc::clone(links)),
+                all_relayed: Arc::clone(&all_relayed),
                 reachability: Arc::clone(&reachability),
                 gauges: Arc::clone(&gauges[usize::from(index)]),
                 fence: Arc::clone(&fence),
@@ -204,6 +205,13 @@ fn bind(config: &Media, worker: u16) -> Result<Vec<BoundSocket>, SocketError> {
         BoundSocket::bind(SocketAddr::new(listen.ip(), port), advertised_ip(config, index, listen.ip()))
     });
     sockets.collect()
+}
+
+/// A worker reads its sockets in order, so those for speech come first.
+fn with_speech_sockets(sockets: Vec<BoundSocket>) -> Arc<[BoundSocket]> {
+    let warn = |error: &io::Error| tracing::warn!(%error, "speech has to share its receive buffer with video");
+    let speech: Vec<_> = sockets.iter().filter_map(|socket| socket.split_off_speech().inspect_err(warn).ok()).collect();
+    speech.into_iter().chain(sockets).collect()
 }
 
 /// Binds one listener per address, however many workers there are, because firewalls open few ports.

@@ -5,6 +5,7 @@ use str0m::Rtc;
 use str0m::media::{Mid, Rid};
 use str0m::rtp::Extension;
 
+use super::nack::Repair;
 use super::stream::Stream;
 use crate::rtp::Header;
 use crate::session::sdp::offer::PublishLine;
@@ -93,6 +94,11 @@ impl Layers {
 
     pub(super) fn position(&self, mid: Mid, rid: Option<Rid>) -> Option<usize> {
         self.all.iter().position(|layer| layer.mid == mid && layer.rid == rid)
+    }
+
+    /// The SSRC of any video that has been received.
+    pub(super) fn video_ssrc(&self) -> Option<u32> {
+        self.all.iter().find(|layer| layer.stream.as_ref().is_some_and(|stream| stream.repair != Repair::Audio))?.ssrc
     }
 
     /// The layer of an authentic packet.

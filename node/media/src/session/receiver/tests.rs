@@ -330,3 +330,17 @@ proptest! {
         prop_assert_eq!(publisher.receiver.poll_timeout(), None);
     }
 }
+
+#[test]
+fn lost_video_that_nobody_watches_is_not_requested() {
+    for is_watched in [false, true] {
+        let mut publisher = Publisher::new();
+        publisher.receiver.set_cap(publisher.now(), Some(Cap { bits: 94_000, is_watched }));
+        for (sender, sequence) in [(AUDIO, 1), (AUDIO, 3), (VIDEO, 11), (VIDEO, 13)] {
+            publisher.send(sender, sequence, b"a");
+        }
+        publisher.run(10);
+        let requested = Vec::from_iter(publisher.nacks.iter().map(|(_, sequence)| *sequence));
+        assert_eq!(requested, if is_watched { &[2, 12][..] } else { &[2] });
+    }
+}

@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use plenary_media::io::{SessionEvent, SlotChange, SlotSource};
 use plenary_media::message::Lane;
 use plenary_model::{ControlEvent, ParticipantId, SessionId, Source};
+use str0m::bwe::BweKind;
 use str0m::change::{SdpAnswer, SdpOffer, SdpPendingOffer};
 use str0m::channel::ChannelId;
 use str0m::media::{Direction, KeyframeRequestKind, MediaKind, Mid, Pt};
@@ -70,6 +71,8 @@ pub(crate) struct Client {
     pub(crate) events: Vec<(Instant, SessionEvent)>,
     pub(crate) offers: u64,
     pub(crate) keyframe_requests: usize,
+    /// The bitrate of the latest REMB.
+    pub(crate) cap: Option<u64>,
     pub(crate) keyframes_sent: usize,
     pub(crate) published_bytes: usize,
     pub(crate) packets_sent: u32,
@@ -128,6 +131,7 @@ impl Client {
             events: Vec::new(),
             offers: 0,
             keyframe_requests: 0,
+            cap: None,
             keyframes_sent: 0,
             published_bytes: 0,
             packets_sent: 0,
@@ -284,6 +288,7 @@ impl Client {
                     publisher.keyframe = true;
                 }
             }
+            Event::EgressBitrateEstimate(BweKind::Remb { estimate, .. }) => self.cap = Some(estimate.as_u64()),
             Event::RawPacket(packet) => {
                 if let Some(encoder) = &mut self.encoder {
                     encoder.handle_packet(&packet);

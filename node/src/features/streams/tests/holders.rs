@@ -90,6 +90,18 @@ async fn every_node_serves_the_playlist_while_the_encoder_is_dead_and_a_successo
 }
 
 #[tokio::test]
+async fn a_successor_never_overlaps_an_encoder_that_was_ahead_or_stopped_late() {
+    let (cluster, _folders) = Cluster::of_three(5).await;
+    assert!(FakeEncoder::new(&cluster).send(60..62).await);
+    cluster.assign(NODES[1]).await;
+    let earliest = cluster.node(NODES[1]).earliest_age_ms(Task::of(&cluster.stream())).await;
+    assert_eq!(earliest, Some(62_000), "whatever its clock says");
+    // As if segment 61 had reached the holders only after the successor's start.
+    assert!(FakeEncoder::new(&cluster).send(62..65).await);
+    assert_eq!(played(&cluster, NODES[2], "720p.m3u8").await, "from 60: 60 61 gap 63 64");
+}
+
+#[tokio::test]
 async fn nothing_is_listed_before_another_node_has_it() {
     let (cluster, _folders) = Cluster::of_three(5).await;
     let mut encoder = FakeEncoder::new(&cluster);

@@ -3,13 +3,13 @@
 use std::ops::Range;
 
 use super::super::CANVAS;
-use super::super::encoder::{Encoder, Flv};
-use super::super::playlist::parse_segments;
-use super::super::production::DELAY;
-use super::{ffmpeg, workspace};
+use super::super::encoder::{Encoder, Flv, age_ms_of};
+use super::super::playlist::{Playlist, parse_segments};
+use super::{STREAM, ffmpeg, workspace};
 
-/// Encodes `frames` from this age of the stream. Returns the time that its audio and video cover, in MPEG-TS's 90 kHz.
-async fn encoded_span(age_ms: u64, frames: u64) -> Range<u64> {
+/// Encodes `frames` from this age of the stream. Returns the time that its audio and video cover, in MPEG-TS's 90 kHz,
+/// and its playlist.
+async fn encoded_span(age_ms: u64, frames: u64) -> (Range<u64>, Playlist) {
     let (workspace, folder) = workspace();
     let ((mut encoder, output), flv) = (Encoder::start(&workspace, "a", age_ms).await.unwrap(), Flv::default());
     let (picture, sound) = (vec![128; (CANVAS.width * CANVAS.height * 3 / 2) as usize], vec![0.0; 2 * 1_600]);
@@ -20,7 +20,7 @@ async fn encoded_span(age_ms: u64, frames: u64) -> Range<u64> {
         encoder.finish().await.unwrap();
     };
     let (_, ()) = tokio::join!(flv.forward(output), encode);
-    let mut times: Vec<u64> = Vec::new();
+    let (mut times, mut playlist) = (Vec::<u64>::new(), Playlist::new(STREAM, 0));
     for segment in parse_segments(&std::fs::read_to_string(folder.path().join("720p.m3u8")).unwrap(), 1) {
         let list =
             ffmpeg(folder.path(), &format!("-copyts -i a-720p-{}.ts -c copy -f framecrc pipe:1", segment.number));
@@ -28,16 +28,16 @@ async fn encoded_span(age_ms: u64, frames: u64) -> Range<u64> {
             let [dts, duration] = [1, 3].map(|at| line.split(',').nth(at).unwrap().trim().parse::<u64>().unwrap());
             times.extend([dts, dts + duration]);
         }
+        playlist.push(segment);
     }
-    *times.iter().min().unwrap()..*times.iter().max().unwrap()
+    (*times.iter().min().unwrap()..*times.iter().max().unwrap(), playlist)
 }
 
 #[tokio::test]
 async fn the_earliest_successor_begins_after_the_last_whole_or_partial_segment() {
-    for frames in [30, 44] {
-        let previous = encoded_span(60_000, frames).await;
-        let last_frame_ms = 60_000 + u64::try_from(DELAY.as_millis()).unwrap() + (frames - 1) * 100 / 3;
-        let next = encoded_span(last_frame_ms, 30).await;
+    for (age_ms, frames) in [(60_000, 30), (60_000, 44), (60_999, 30)] {
+        let (previous, playlist) = encoded_span(age_ms, frames).await;
+        let (next, _) = encoded_span(age_ms_of(playlist.successors_number()), 30).await;
         assert!(previous.end <= next.start, "after {frames} frames, {previous:?} overlaps {next:?}");
     }
 }

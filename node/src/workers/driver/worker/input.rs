@@ -8,6 +8,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 
 use super::{MAX_WAIT, Worker, clock};
 use crate::workers::driver::fence::MAX_WAIT_WITH_CLIENTS;
+use crate::workers::driver::governor::Governor;
 use crate::workers::driver::socket::BoundSocket;
 
 /// The maximum number of messages per turn. The rest wait, so that sockets and timers are served in between.
@@ -106,7 +107,9 @@ impl Worker {
                 continue;
             }
             let mut has_more = false;
-            for batch in 1..=MAX_BATCHES_PER_TURN {
+            let governor = self.parts.governor.as_ref().filter(|_| !socket.is_for_speech);
+            let batches = governor.map_or(usize::MAX, Governor::batches).min(MAX_BATCHES_PER_TURN);
+            for batch in 1..=batches {
                 let before = self.parts.sfu.backlog().packets;
                 has_more = self.receive(socket);
                 let backlog = self.parts.sfu.backlog();
@@ -118,7 +121,7 @@ impl Worker {
                 if self.now >= deadline || backlog.packets >= MAX_BACKLOG {
                     break;
                 }
-                if !has_more && batch < MAX_BATCHES_PER_TURN {
+                if !has_more && batch < batches {
                     self.wait_for_frame();
                 }
             }

@@ -1,10 +1,23 @@
-//! Carries out the governor's decisions.
+//! Tells the governor what it needs to know, and carries out its decisions.
 
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+use plenary_media::io::Input;
 
 use super::Worker;
-use crate::workers::driver::governor::{Turn, Utilisation};
+use crate::workers::driver::governor::{DROP_INTERVAL, Drops, Turn, Utilisation};
+
+/// The totals of the datagrams that a worker has received, and that were dropped before.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Intake {
+    from_clients: u64,
+    relayed: u64,
+    all_relayed: u64,
+    speech_drops: u64,
+    main_drops: u64,
+    link_drops: u64,
+}
 
 impl Worker {
     pub(super) fn release_video(&mut self) {
@@ -28,11 +41,44 @@ impl Worker {
             }
         };
         if let Some(input) = governor.handle_turn(turn, sheds, used) {
-            tracing::debug!(?input, "the amount of video changes");
-            self.handle_input(input);
-            self.drain();
-            self.flush();
+            self.scale_video(input);
         }
+    }
+
+    /// Reads the kernel's counts of dropped datagrams, if that is due.
+    pub(super) fn check_drops(&mut self, now: Instant) {
+        if now.duration_since(self.intake.0) < DROP_INTERVAL {
+            return;
+        }
+        let [speech_drops, main_drops] = [true, false].map(|is_for_speech| {
+            let sockets = self.parts.sockets.iter().filter(|socket| socket.is_for_speech == is_for_speech);
+            sockets.map(|socket| socket.drops()).sum::<u64>()
+        });
+        self.counters.speech_drops.absolute(speech_drops);
+        self.counters.main_drops.absolute(main_drops);
+        let (stats, link_drops) = (self.parts.sfu.stats(), self.parts.relay.socket_drops());
+        let (from_clients, relayed) = (stats.datagrams_received, stats.frames_received.media);
+        let own = relayed - self.intake.1.relayed;
+        let all_relayed = self.parts.all_relayed.fetch_add(own, Ordering::Relaxed) + own;
+        let latest = Intake { from_clients, relayed, all_relayed, speech_drops, main_drops, link_drops };
+        let (_, before) = std::mem::replace(&mut self.intake, (now, latest));
+        // All workers share the link, so each counts its part of the drops.
+        let of_link = link_drops.saturating_sub(before.link_drops) * own / (all_relayed - before.all_relayed).max(1);
+        let drops = Drops {
+            speech: speech_drops.saturating_sub(before.speech_drops),
+            other: main_drops.saturating_sub(before.main_drops) + of_link,
+            received: from_clients + relayed - before.from_clients - before.relayed,
+        };
+        if let Some(input) = self.parts.governor.as_mut().and_then(|governor| governor.handle_drops(drops)) {
+            self.scale_video(input);
+        }
+    }
+
+    fn scale_video(&mut self, input: Input<'_>) {
+        tracing::debug!(?input, "the amount of video changes");
+        self.handle_input(input);
+        self.drain();
+        self.flush();
     }
 }
 

@@ -41,6 +41,7 @@ fn worker() -> Worker {
         siblings: vec![own],
         index: 0,
         relay: RelayOutbox::new(Arc::new(NoLinks)),
+        all_relayed: Arc::default(),
         reachability: Arc::default(),
         gauges: Arc::default(),
         fence: Arc::default(),
