@@ -4,6 +4,7 @@
 //! meeting through the log first. The segments of a series are read and restored only if they hold what is needed.
 
 mod cache;
+mod packing;
 mod subject;
 
 use std::sync::Arc;
@@ -16,7 +17,7 @@ use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
 use plenary_directory::model::{Author, MeetingId, StoredObject, Timestamp};
 use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, Need, Rejection, SegmentKind, State};
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
@@ -70,6 +71,8 @@ pub struct Archives {
     directory: Arc<dyn Directory>,
     storage: Arc<dyn Storage>,
     cache: Cache,
+    /// A permit for each pack that is being written.
+    packs: Semaphore,
 }
 
 impl std::fmt::Debug for Archives {
@@ -81,23 +84,28 @@ impl std::fmt::Debug for Archives {
 impl Archives {
     #[must_use]
     pub fn new(directory: Arc<dyn Directory>, storage: Arc<dyn Storage>) -> Self {
-        Self { directory, storage, cache: Cache::default() }
+        Self { directory, storage, cache: Cache::default(), packs: Semaphore::new(packing::CONCURRENCY) }
     }
 
-    /// Archives what can be archived of a meeting at `now`. Content that changes in the meantime stays resident.
+    /// Packs the files of a meeting, and archives what can be archived of it at `now`. Content that changes in the meantime
+    /// stays resident.
     ///
     /// # Errors
-    /// When an archive can't be stored, or there is no quorum.
+    /// When a file can't be read, a pack or an archive can't be stored, or there is no quorum.
     pub async fn archive(&self, meeting: MeetingId, now: Timestamp) -> Result<(), SealError> {
-        let mut state = self.directory.read_local();
+        let state = self.directory.read_local();
         if state.meeting(meeting).is_some_and(|record| state.has_leftover_segments(record)) {
             self.restore(&state.archives_for(meeting, Need::Everything)).await?;
-            state = self.directory.read_local();
         }
-        let Some(record) = state.meeting(meeting) else { return Ok(()) };
+        drop(state);
+        // A file that can't be read does not keep the rest of a series in memory.
+        let packed = self.close_gaps(meeting).await.and(self.pack_loose_files(meeting, now).await);
+        let state = self.directory.read_local();
+        let Some(record) = state.meeting(meeting) else { return packed };
         for kind in state.kinds_to_seal(record, now) {
             self.seal_segment(meeting, kind).await?;
         }
+        packed?;
         if state.can_archive(record, now) { self.seal(meeting).await } else { Ok(()) }
     }
 

@@ -1,6 +1,7 @@
 //! Checks that the cost of a request does not grow with data that is not in its response. Cost is measured in allocated
 //! bytes, which, unlike time, are the same on every machine.
 
+mod archives;
 mod instructions;
 
 use std::sync::Arc;

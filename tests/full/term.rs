@@ -1,6 +1,7 @@
 //! What a class leaves behind is neither lost nor piled up, and work after class harms no class.
 
 mod cpu_limit;
+mod packs;
 mod pollers;
 mod refused_joins;
 mod spool;

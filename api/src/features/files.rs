@@ -5,6 +5,7 @@ mod errors;
 pub(crate) mod media_types;
 pub(crate) mod names;
 pub(crate) mod personal_data;
+mod reading;
 pub(crate) mod routes;
 pub(crate) mod upload;
 pub(crate) mod view;

@@ -6,7 +6,7 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::SegmentKind::{Attendance, Captions, Chat, Drawing, Polls, Quality, Questions};
+use plenary_directory::state::SegmentKind::{Attendance, Captions, Chat, Polls, Quality, Questions};
 use plenary_directory::state::{ContentKind, Need};
 
 use super::caller::MeetingPath;
@@ -49,16 +49,15 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
     let time = |name| parameter(query, |fields| fields.range_start(name));
     let need = match path[..] {
         ["chat", "{message_id}", ..] => id(item).map(Need::message),
-        ["files", "{file_id}", ..] => id(item).map(Need::file),
+        ["files", "{file_id}", ..] => id(item).map(Need::File),
         ["polls", "{poll_id}", ..] => id(item).map(Need::poll),
         ["questions", "{question_id}", ..] => id(item).map(Need::question),
-        // Slides are files, which stay in memory with their whiteboard.
-        ["whiteboards", "{whiteboard_id}", "slides", ..] => None,
-        ["whiteboards", "{whiteboard_id}", ..] => id(item).map(|whiteboard| Need::All(Drawing(whiteboard))),
+        ["whiteboards", "{whiteboard_id}", "slides", ..] => id(item).map(Need::images),
+        ["whiteboards", "{whiteboard_id}", ..] => id(item).map(Need::Whiteboard),
         // A share can be withdrawn while the storage is down. A thumbnail is part of the composite video.
         ["recordings", "{recording_id}", "share" | "access" | "thumbnail"] => None,
         ["recordings", "{recording_id}", "files", _] => match file.rsplit_once('.') {
-            Some((name, "svg" | "excalidraw")) => id(name).map(|whiteboard| Need::All(Drawing(whiteboard))),
+            Some((name, "svg" | "excalidraw")) => id(name).map(Need::Whiteboard),
             Some((_, "txt" | "json" | "vtt")) => id(item).map(|recording| Need::Recorded(recording, None)),
             // Media and timelines have objects of their own.
             _ => None,

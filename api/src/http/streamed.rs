@@ -17,7 +17,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use futures_util::stream::{self, try_unfold};
 use futures_util::{StreamExt, TryStreamExt};
-use plenary_directory::model::{MeetingId, StoredObject};
+use plenary_directory::model::{FileContent, MeetingId};
 use serde::Serialize;
 use serde_json::json;
 
@@ -33,8 +33,8 @@ const CHUNK_BYTES: usize = 64 * 1024;
 /// A part of a response.
 pub(crate) enum Part {
     Text(Vec<u8>),
-    /// The content of a stored object, in Base64.
-    Base64(StoredObject),
+    /// The content of a file, in Base64.
+    Base64(FileContent),
 }
 
 impl From<Vec<u8>> for Part {
@@ -162,36 +162,36 @@ async fn body(
         }
     });
     let storage = Arc::clone(&app.services.storage);
-    let content = stream::iter([Ok(first)]).chain(later).map_ok(move |Chunk { text, object }| {
-        let object = object.map(|object| encoded(Arc::clone(&storage), object));
-        stream::iter([Ok(Bytes::from(text))]).chain(stream::iter(object).flatten())
+    let content = stream::iter([Ok(first)]).chain(later).map_ok(move |Chunk { text, file }| {
+        let file = file.map(|file| encoded(Arc::clone(&storage), file));
+        stream::iter([Ok(Bytes::from(text))]).chain(stream::iter(file).flatten())
     });
     Ok(Body::from_stream(content.try_flatten()))
 }
 
-/// A chunk of a response: text, optionally followed by the content of a stored object.
+/// A chunk of a response: text, optionally followed by the content of a file.
 struct Chunk {
     text: Vec<u8>,
-    object: Option<StoredObject>,
+    file: Option<FileContent>,
 }
 
 /// Writes a chunk. Also returns the remaining parts, unless it was the last one.
 fn next_chunk(mut parts: Parts) -> (Chunk, Option<Parts>) {
-    let mut chunk = Chunk { text: Vec::new(), object: None };
-    while chunk.text.len() < CHUNK_BYTES && chunk.object.is_none() {
+    let mut chunk = Chunk { text: Vec::new(), file: None };
+    while chunk.text.len() < CHUNK_BYTES && chunk.file.is_none() {
         match parts.next() {
             Some(Part::Text(text)) => chunk.text.extend(text),
-            Some(Part::Base64(object)) => chunk.object = Some(object),
+            Some(Part::Base64(file)) => chunk.file = Some(file),
             None => return (chunk, None),
         }
     }
     (chunk, Some(parts))
 }
 
-/// The content of an object in Base64. An unreadable object is left empty, since the rest of the file is still useful.
-fn encoded(storage: Arc<dyn Storage>, object: StoredObject) -> Content {
-    let size = object.size;
-    let opened = async move { storage.read(object, 0..size).await.unwrap_or_else(|_| stream::empty().boxed()) };
+/// The content of a file in Base64. An unreadable one is left empty, since the rest of the response is still useful.
+fn encoded(storage: Arc<dyn Storage>, file: FileContent) -> Content {
+    let range = file.range();
+    let opened = async move { storage.read(file.object, range).await.unwrap_or_else(|_| stream::empty().boxed()) };
     let content = stream::once(opened).flatten().fuse().boxed();
     let next = |(mut content, mut rest): (Content, Vec<u8>)| async move {
         let length = if let Some(part) = content.try_next().await? {

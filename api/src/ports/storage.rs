@@ -26,6 +26,18 @@ pub enum StorageError {
     Interrupted(#[source] io::Error),
 }
 
+/// What users are told if no copy is intact.
+pub const DAMAGED: &str = "this file is damaged, and can't be read until the operator restores it";
+
+/// What users are told if no copy is left.
+pub const LOST: &str = "this file is lost, and can't be read until the operator restores it";
+
+/// Whether the error of a read says that every source has answered, and none has the content.
+#[must_use]
+pub fn is_permanent(error: &str) -> bool {
+    [DAMAGED, LOST].contains(&error)
+}
+
 /// The storage of the cluster.
 pub trait Storage: Send + Sync + 'static {
     /// Stores content with enough replicas to survive the loss of a node. `size` is its length in bytes, if known. The

@@ -1,5 +1,7 @@
 //! Archived meetings. `rights` compares the responses of every route for resident and for archived meetings.
 
+mod packs;
+
 use std::sync::atomic::Ordering;
 
 use axum::http::StatusCode;

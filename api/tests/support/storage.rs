@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use aws_lc_rs::digest::{SHA256, digest};
@@ -10,7 +11,7 @@ use axum::body::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
-use plenary_api::ports::storage::{Content, Storage, StorageError};
+use plenary_api::ports::storage::{Content, LOST, Storage, StorageError};
 use plenary_directory::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
 
 /// The size in bytes of the chunks in which objects are returned.
@@ -18,7 +19,7 @@ const PART: usize = 1_000;
 
 #[derive(Default)]
 pub(crate) struct FakeStorage {
-    objects: Mutex<HashMap<ObjectId, Bytes>>,
+    objects: Arc<Mutex<HashMap<ObjectId, Bytes>>>,
     /// Whether the storage is full and rejects writes.
     pub(crate) is_full: AtomicBool,
     /// Whether reads never get a response.
@@ -29,6 +30,11 @@ pub(crate) struct FakeStorage {
 impl FakeStorage {
     pub(crate) fn lose_all(&self) {
         self.objects.lock().clear();
+    }
+
+    /// Deletes the other objects. Running reads of them fail.
+    pub(crate) fn retain(&self, is_kept: impl Fn(ObjectId) -> bool) {
+        self.objects.lock().retain(|id, _| is_kept(*id));
     }
 }
 
@@ -55,11 +61,15 @@ impl Storage for FakeStorage {
                 std::future::pending::<()>().await;
             }
             let content = self.objects.lock().get(&object.id).cloned();
-            let content = content.ok_or_else(|| StorageError::Unavailable("no node has this file".to_owned()))?;
+            let content = content.ok_or_else(|| StorageError::Unavailable(LOST.to_owned()))?;
             let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).expect("small"));
             let parts: Vec<io::Result<Bytes>> =
                 content[start..end].chunks(PART).map(|part| Ok(Bytes::copy_from_slice(part))).collect();
-            Ok(stream::iter(parts).boxed())
+            let objects = Arc::clone(&self.objects);
+            let unless_deleted = move |part| {
+                if objects.lock().contains_key(&object.id) { part } else { Err(io::Error::other(LOST)) }
+            };
+            Ok(stream::iter(parts).map(unless_deleted).boxed())
         }
         .boxed()
     }

@@ -46,6 +46,7 @@ pub use access::periods::Periods;
 pub use access::{Place, Principal, Standing};
 pub use archives::content::Content;
 use archives::deferred::Deferred;
+pub use archives::packs::PackPlan;
 pub use archives::participation::Participation;
 pub use archives::people::ArchivedPerson;
 use archives::segments::Segment;
@@ -281,7 +282,7 @@ macro_rules! for_each_table {
             /// Webhook deliveries, in the order of their events.
             61 since 2: deliveries: Table<(WebhookId, DeliveryId), Arc<Delivery>> => kept,
             /// Meetings whose rows are in the object storage. Deleting a meeting removes its archive first.
-            70 since 3: archives: Table<MeetingId, Archive> => kept,
+            70 since 3: archives: Table<MeetingId, Arc<Archive>> => kept,
             /// The people of archived meetings that don't fit into their [`Archive`].
             71 since 3: archived_people: Table<(MeetingId, u32), Arc<[u64]>> => kept,
             /// The chunks that have arrived of archives that are being restored.
@@ -359,6 +360,8 @@ macro_rules! for_each_table {
             201 since 4: segment_chunks: Table<((MeetingId, u64), u32), Arc<[u8]>> => deleted_with(segments),
             /// The erasures that have not reached all segments of a series, by their log index.
             202 since 4: segment_erasures: Table<((MeetingId, u64), u32), SegmentErasure> => deleted_with(segments),
+            /// The bytes of deleted files that each pack still has; never 0. A row is removed with its pack.
+            203 since 6: pack_gaps: Table<(MeetingId, FileId), u64> => kept,
             /// The meetings that each user has removed from their agenda.
             210 since 4: hidden_meetings: Table<((TenantId, UserId), MeetingId), ()> => kept,
             /// The cluster time before a jump that is not confirmed; at most one row. See [`State::time_jump`].

@@ -52,7 +52,7 @@ pub use certificates::{AcmeAccount, CertificateOrders, Domain, IssuedCertificate
 pub use chat::{ChatReader, ChatScope, DeletedBy, Mentions, Message, MessageReactions};
 pub use codes::PersonalRoom;
 pub use duplicate_names::DuplicateNames;
-pub use files::{File, FileInfo};
+pub use files::{File, FileContent, FileInfo, Packed};
 pub use folding::{folded, words};
 pub use health::{NodeFault, NodeHealth};
 pub use id::{

@@ -4,6 +4,7 @@
 //! passes migrate the existing meetings.
 
 mod candidates;
+mod throttled;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
@@ -21,6 +22,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::ticks;
 use candidates::Candidates;
+pub(crate) use throttled::ThrottledStorage;
 
 /// The interval between two passes.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -132,6 +134,7 @@ impl Archiver {
         metrics::gauge!("plenary_meetings_archived").set(archived as f64);
         metrics::gauge!("plenary_history_segments").set(state.segment_count() as f64);
         metrics::gauge!("plenary_history_series_to_migrate").set(state.series_to_migrate().count() as f64);
+        metrics::gauge!("plenary_history_meetings_to_pack").set(state.meetings_to_pack().count() as f64);
         metrics::gauge!("plenary_history_pending_erasures").set(state.deferred_work_count() as f64);
     }
 

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
-use plenary_api::ports::storage::{Content, StorageError};
+use plenary_api::ports::storage::{Content, DAMAGED, LOST, StorageError};
 use plenary_directory::model::{NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout, timeout_at};
@@ -26,12 +26,6 @@ use super::bucket::unavailable;
 use super::findings::DAMAGED_METRIC;
 use super::summary::Expected;
 use super::{ObjectStorage, copies, transfer};
-
-/// What users are told if no copy is intact.
-const DAMAGED: &str = "this file is damaged, and can't be read until the operator restores it";
-
-/// What users are told if no copy is left.
-const LOST: &str = "this file is lost, and can't be read until the operator restores it";
 
 /// The next source is asked after this fraction (1/n) of the read timeout.
 const HEDGE_DIVISOR: u32 = 20;
@@ -238,11 +232,6 @@ impl Reading {
 async fn until_flowing(mut content: Content) -> Result<Content, Fault> {
     let first = content.try_next().await.map_err(Fault::failed)?.ok_or_else(|| Fault::failed("it sends no content"))?;
     Ok(stream::iter([Ok(first)]).chain(content).boxed())
-}
-
-/// Whether the error of a read says that every source has answered, and none has the content.
-pub(super) fn is_permanent(error: &str) -> bool {
-    [DAMAGED, LOST].contains(&error)
 }
 
 /// Logs why no node delivers an object, and returns the error for users.

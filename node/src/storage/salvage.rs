@@ -8,11 +8,11 @@ use anyhow::{Context, bail, ensure};
 use bytes::Bytes;
 use futures_util::TryStreamExt;
 use futures_util::stream::BoxStream;
+use plenary_api::ports::storage::is_permanent;
 use plenary_directory::model::{Author, FileId, MeetingId, NodeId, ObjectPlace, StoredObject};
 use plenary_directory::state::{ArchiveCommand, Command, ObjectCommand};
 
 use super::backend::Fault;
-use super::reading::is_permanent;
 use super::throttle::Throttle;
 use super::writing::rewrite;
 use super::{ObjectStorage, copies, transfer};

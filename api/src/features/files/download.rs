@@ -7,10 +7,11 @@ use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, StatusCode};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use plenary_directory::model::{File, FileId, StoredObject};
+use plenary_directory::model::{File, FileContent, FileId};
 use plenary_directory::state::{ContentKind, FileRejection, State};
 
 use super::names::{self, disposition};
+use super::reading::read_file;
 use super::routes::image_type;
 use super::view::DownloadLink;
 use crate::app::App;
@@ -57,7 +58,7 @@ impl FromRequestParts<App> for Reader {
 
 impl Reader {
     /// Finds a file that the reader may see.
-    async fn find(&self, consistency: Consistency, id: Option<FileId>) -> Result<(File, StoredObject), Problem> {
+    async fn find(&self, consistency: Consistency, id: Option<FileId>) -> Result<(File, FileContent), Problem> {
         let id = id.ok_or(FileRejection::NotFound)?;
         let found = |state: &State| self.check(state, id).map(drop);
         let state = match self {
@@ -70,7 +71,7 @@ impl Reader {
         self.check(&state, id)
     }
 
-    fn check(&self, state: &State, id: FileId) -> Result<(File, StoredObject), Problem> {
+    fn check(&self, state: &State, id: FileId) -> Result<(File, FileContent), Problem> {
         let meeting = match self {
             Self::Caller(request) => request.id,
             Self::Link(_, link) => link.meeting,
@@ -80,8 +81,7 @@ impl Reader {
             Self::Link(app, link) => link.file == id && is_valid(app, state, link, file),
         };
         let file = state.file(meeting, id).filter(is_readable).ok_or(FileRejection::NotFound)?;
-        let object = state.object(meeting, id).ok_or(FileRejection::NotFound)?;
-        Ok((file.clone(), object.clone()))
+        Ok((file.clone(), state.file_content(file).ok_or(FileRejection::NotFound)?))
     }
 }
 
@@ -120,14 +120,14 @@ pub(crate) async fn read(
     consistency: Consistency,
     wanted: ContentRequest,
 ) -> Result<StoredFile, Problem> {
-    let (file, object) = reader.find(consistency, id).await?;
+    let (file, content) = reader.find(consistency, id).await?;
     let (app, is_link) = match &reader {
         Reader::Caller(request) => (&request.app, false),
         Reader::Link(app, _) => (app, true),
     };
-    let (tag, digest) = (names::hex(&object.sha256[..16]), BASE64_STANDARD.encode(object.sha256));
-    let (storage, size) = (&app.services.storage, object.size);
-    let mut response = wanted.respond(&tag, size, |range| storage.read(object, range)).await?;
+    let (tag, digest) = (names::hex(&content.sha256[..16]), BASE64_STANDARD.encode(content.sha256));
+    let (storage, size) = (&app.services.storage, content.size);
+    let mut response = wanted.respond(&tag, size, |range| read_file(app, storage, &file, content, range)).await?;
     if response.status() == StatusCode::RANGE_NOT_SATISFIABLE {
         return Ok(StoredFile(response));
     }

@@ -36,7 +36,7 @@ impl SharedFile {
         let message = file.message.and_then(|sequence| state.message_at(file.meeting, sequence));
         Self {
             info: file_of(&file.info),
-            sha256: state.object(file.meeting, file.info.id).map(|object| hex(&object.sha256)),
+            sha256: state.file_content(file).map(|content| hex(&content.sha256)),
             uploaded_at: file.uploaded_at,
             participant_id: file.participant,
             participant_name: state.participant_name(file.meeting, file.participant),

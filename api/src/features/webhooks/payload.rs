@@ -25,7 +25,7 @@ pub async fn payload(directory: &dyn Directory, state: Arc<State>, delivery: &De
         EventContent::Meeting(_) | EventContent::Participant(_) | EventContent::Stream { .. } => None,
         EventContent::Webhook | EventContent::Recording(_) => Some(Need::Nothing),
         EventContent::Message(sequence) => Some(Need::message_at(sequence)),
-        EventContent::File(file) => Some(Need::file(file)),
+        EventContent::File(file) => Some(Need::File(file)),
         EventContent::Poll(poll) => Some(Need::poll(poll)),
         EventContent::Question(question) => Some(Need::question(question)),
     };

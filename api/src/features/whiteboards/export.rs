@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::iter::once;
 use std::sync::Arc;
 
-use plenary_directory::model::{ElementId, FileId, FileInfo, SlideSize, StoredObject, WhiteboardId};
+use plenary_directory::model::{ElementId, FileContent, FileId, FileInfo, SlideSize, WhiteboardId};
 use plenary_directory::state::{State, Viewer};
 use serde::Deserialize;
 use serde_json::Value;
@@ -43,13 +43,13 @@ pub(crate) struct Export {
 
 struct Image {
     media_type: &'static str,
-    object: StoredObject,
+    content: FileContent,
 }
 
 impl Image {
-    fn new(file: &FileInfo, object: &StoredObject) -> Option<Self> {
+    fn new(file: &FileInfo, content: FileContent) -> Option<Self> {
         let media_type = IMAGE_TYPES.into_iter().find(|known| *known == file.media_type)?;
-        Some(Self { media_type, object: object.clone() })
+        Some(Self { media_type, content })
     }
 }
 
@@ -80,7 +80,7 @@ impl Export {
                 page_of(json) == page.number && bounds_of(json).and_then(|own| own.within(page.bounds())).is_some()
             })
         };
-        images.extend(page.and_then(|page| Some((page.file.id.to_string(), Image::new(page.file, page.object)?))));
+        images.extend(page.and_then(|page| Some((page.file.id.to_string(), Image::new(page.file, page.content())?))));
         for (element, stored) in state.elements(id) {
             let Some(json) = Element::from_stored(element, stored).and_then(|element| element.json) else { continue };
             if deck.is_some() && !is_on_page(&json) {
@@ -116,10 +116,10 @@ impl Export {
         let text = |text: &str| Part::from(text.to_owned());
         let comma = |place: usize| if place == 0 { "" } else { "," };
         let images = std::mem::take(&mut self.images).into_iter().enumerate();
-        let images = images.flat_map(move |(place, (id, Image { media_type, object }))| {
+        let images = images.flat_map(move |(place, (id, Image { media_type, content }))| {
             let fields = format!(r#""id":"{id}","mimeType":"{media_type}","created":0"#);
             let start = format!(r#"{}"{id}":{{{fields},"dataURL":"data:{media_type};base64,"#, comma(place));
-            [Part::from(start), Part::Base64(object), text("\"}")]
+            [Part::from(start), Part::Base64(content), text("\"}")]
         });
         let elements = (0..self.count()).filter_map(move |place| self.element(place)).enumerate();
         let elements = elements.map(move |(place, json)| Part::from(format!("{}{json}", comma(place))));
@@ -137,7 +137,7 @@ impl Export {
         let drawn = picture::draw_page(&board.name, page, board.count(), element, Resources { image_type, font_files });
         parts(drawn.filter_map(move |part| match part {
             picture::Part::Text(text) => Some(Part::Text(text)),
-            picture::Part::Image(id) => Some(Part::Base64(board.images.get(&id)?.object.clone())),
+            picture::Part::Image(id) => Some(Part::Base64(board.images.get(&id)?.content.clone())),
         }))
     }
 }
@@ -147,7 +147,7 @@ impl Export {
 fn image(state: &State, viewer: &Viewer, written: &str) -> Option<Image> {
     let id = written.parse::<FileId>().ok().filter(|id| id.to_string() == written)?;
     let file = state.file(viewer.meeting, id).filter(|file| viewer.sees(state, *file))?;
-    Image::new(&file.info, state.object(viewer.meeting, id)?)
+    Image::new(&file.info, state.file_content(file)?)
 }
 
 /// A whiteboard font's WOFF 2 files, each with a subset of its glyphs.

@@ -11,7 +11,8 @@ mod upload;
 use axum::body::Bytes;
 use futures_util::TryStreamExt;
 use plenary_directory::model::{
-    FileInfo, SLIDE_PITCH, SLIDE_SIDE, SLIDES_MAX, Slide, SlideSize, StoredObject, Whiteboard, WhiteboardId,
+    File, FileContent, FileInfo, SLIDE_PITCH, SLIDE_SIDE, SLIDES_MAX, Slide, SlideSize, StoredObject, Whiteboard,
+    WhiteboardId,
 };
 use plenary_directory::state::{State, Viewer};
 use plenary_protocol::SlideInfo;
@@ -31,13 +32,15 @@ pub(super) struct Page<'s> {
     pub(super) number: u16,
     slide: &'s Slide,
     pub(super) file: &'s FileInfo,
-    pub(super) object: &'s StoredObject,
+    record: &'s File,
+    /// The object that holds the image.
+    object: &'s StoredObject,
 }
 
 impl<'s> Page<'s> {
     fn find(state: &'s State, deck: &'s Whiteboard, number: u16, size: SlideSize) -> Option<Self> {
         let (file, slide, object) = state.slide(deck, number, size)?;
-        Some(Self { deck: deck.id, number, slide, file: &file.info, object })
+        Some(Self { deck: deck.id, number, slide, file: &file.info, record: file, object })
     }
 
     /// The page that a deck shows to its room.
@@ -56,6 +59,10 @@ impl<'s> Page<'s> {
     ) -> Option<Self> {
         let is_readable = state.is_page_visible_to(deck, number, viewer.participant, viewer.is_host);
         Self::find(state, deck, number, size).filter(|_| is_readable)
+    }
+
+    pub(super) fn content(self) -> FileContent {
+        FileContent::new(self.record, self.object)
     }
 
     pub(super) fn info(self) -> SlideInfo {
@@ -116,8 +123,8 @@ pub(super) fn may_present(state: &State, viewer: &Viewer, deck: &Whiteboard) -> 
 }
 
 /// Reads a page's image into memory. The directory limits its size.
-pub(super) async fn read_image(storage: &dyn Storage, object: &StoredObject) -> Result<Bytes, StorageError> {
-    let content = storage.read(object.clone(), 0..object.size).await?;
+pub(super) async fn read_image(storage: &dyn Storage, image: &FileContent) -> Result<Bytes, StorageError> {
+    let content = storage.read(image.object.clone(), image.range()).await?;
     let parts: Vec<Bytes> = content.try_collect().await.map_err(StorageError::Interrupted)?;
     Ok(parts.concat().into())
 }

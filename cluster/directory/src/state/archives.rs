@@ -4,9 +4,10 @@
 //! resident ── Seal ──► archived ── Restore, in chunks ──► resident
 //! ```
 //!
-//! An archived meeting keeps one [`Archive`] row, its recordings and the records of its objects. [`State::meeting`]
-//! doesn't find it, and commands about it are rejected with [`Rejection::Archived`] until it is restored. Readers don't
-//! restore it: they combine the archive's content with the state ([`State::with_content`]).
+//! An archived meeting keeps one [`Archive`] row, its recordings and the records of its objects, which are few because
+//! its files are in [`packs`]. [`State::meeting`] doesn't find it, and commands about it are rejected with
+//! [`Rejection::Archived`] until it is restored. Readers don't restore it: they combine the archive's content with the
+//! state ([`State::with_content`]).
 //!
 //! A series stays resident, and archives only its content ([`segments`]).
 
@@ -14,6 +15,7 @@ mod command;
 pub(crate) mod content;
 pub(crate) mod deferred;
 pub(crate) mod lists;
+pub(crate) mod packs;
 pub(crate) mod participation;
 pub(crate) mod people;
 pub(crate) mod segments;
@@ -65,6 +67,8 @@ pub struct Archive {
     pub messages: u32,
     /// The size of the archived rows as quotas count it, in bytes.
     pub(crate) bytes: u64,
+    /// Whether it was sealed at a cluster version that packs files.
+    is_packed: bool,
 }
 
 struct_layout!(Archive {
@@ -78,7 +82,7 @@ struct_layout!(Archive {
     participants,
     messages,
     bytes,
-});
+} since 6 { is_packed });
 
 /// The object of an archive or of a segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -106,7 +110,7 @@ impl State {
     /// The archive of a meeting; `None` if the meeting is resident or unknown.
     #[must_use]
     pub fn archive(&self, id: MeetingId) -> Option<&Archive> {
-        self.archives.get(&id)
+        self.archives.get(&id).map(|archive| &**archive)
     }
 
     /// Whether a stored object is an archive or a segment.
@@ -135,12 +139,13 @@ impl State {
         (self.meetings.len(), self.archives.len())
     }
 
-    /// The number of erasures and deleted accounts that have not reached all archives yet.
+    /// The number of erasures and deleted accounts that have not reached all archives yet, and of the packs that still
+    /// have the bytes of deleted files.
     #[must_use]
     pub fn deferred_work_count(&self) -> usize {
         let in_segments: BTreeSet<u64> = self.segment_erasures.keys().map(|((_, cause), _)| *cause).collect();
         let is_counted = |cause: &u64| self.deferred.prefixed(cause, None).next().is_some();
-        self.deferred.len() + in_segments.iter().filter(|cause| !is_counted(cause)).count()
+        self.deferred.len() + self.pack_gaps.len() + in_segments.iter().filter(|cause| !is_counted(cause)).count()
     }
 
     /// The record of a meeting, resident or archived.
@@ -221,6 +226,8 @@ impl State {
 
     pub(crate) fn check_archives(&self) -> Result<(), String> {
         self.check_segments()?;
+        let has_pack = |key: &(MeetingId, FileId)| self.meetings.contains_key(&key.0) && self.objects.contains_key(key);
+        ensure(self.pack_gaps.keys().all(has_pack), || "gaps are in the packs of resident meetings".to_owned())?;
         let is_both = self.meetings.keys().any(|id| self.archives.contains_key(id));
         ensure(!is_both, || "a meeting is either resident or archived".to_owned())?;
         let mut parts = self.restored_chunks.keys().chain(self.archived_people.keys());

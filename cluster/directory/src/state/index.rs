@@ -17,6 +17,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::State;
 use super::archives::lists::Lists;
+use super::archives::packs::is_pack;
 use super::archives::segments::is_archive_file;
 use super::content::{Coverage, declarations};
 use super::eviction::{EvictionIndex, List};
@@ -313,11 +314,12 @@ impl State {
         declarations().for_each(|kind| (kind.index)(self, &mut index));
         for ((meeting, file), object) in self.objects.iter().filter(|((_, file), _)| !is_archive_file(*file)) {
             if let Some(record) = self.meetings.get(meeting) {
-                let is_file = self.file(*meeting, *file).is_some() || self.document(*meeting, *file).is_some();
+                let is_file =
+                    is_pack(*file) || self.file(*meeting, *file).is_some() || self.document(*meeting, *file).is_some();
                 let of = if is_file { ContentOf::File } else { ContentOf::Recording };
                 index.count_object(*meeting, &record.tenant, object, of, true);
             } else if let Some(archive) = self.archive(*meeting) {
-                index.count_for_tenant(&archive.meeting().tenant, object, true);
+                index.count_for_tenant(&archive.owner().0, object, true);
             }
         }
         for (meeting, breakouts) in self.breakouts.iter() {

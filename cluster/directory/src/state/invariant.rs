@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::archives::packs::is_pack;
 use super::content::{ContentKind, Declaration, declarations};
 use super::index::Index;
 use super::{OUTBOX_CAP, OUTCOMES_CAP, Proposal, State, is_archive_file};
@@ -83,6 +84,7 @@ impl State {
                 || self.documents.contains_key(file)
                 || self.archive(file.0).is_some()
                 || is_archive_file(file.1)
+                || is_pack(file.1) && self.is_pack_used(file.0, file.1)
         };
         let are_used = self.objects.keys().all(is_used) && recorded.iter().all(|file| self.objects.contains_key(file));
         ensure(are_used, || "stored objects belong to recordings or files".to_owned())

@@ -20,7 +20,7 @@ use crate::model::{
 /// The replication factor of objects on the nodes' disks, if the cluster has enough nodes.
 pub const OBJECT_COPIES: usize = 2;
 
-/// The maximum number of objects in a meeting. Each takes some 300 bytes of memory on every node.
+/// The maximum number of objects in a meeting, where a pack counts once. Each takes some 300 bytes of memory on every node.
 pub const OBJECTS_MAX: u32 = if cfg!(test) { 20 } else { 20_000 };
 
 /// The maximum number of objects in a meeting's recordings, enough for a hundred hours. Each uses as much memory as any
@@ -34,7 +34,7 @@ const NEW_MS: u64 = 60_000;
 /// space.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ContentOf {
-    /// A [`File`](crate::model::File).
+    /// A [`File`](crate::model::File), or a pack of them.
     File,
     /// A part, index or composite of a [`Recording`](crate::model::Recording).
     Recording,
@@ -130,7 +130,8 @@ pub struct StorageUse {
 }
 
 impl State {
-    /// The stored object that holds a file's content, or a meeting's archive if `file` is [`ARCHIVE_FILE`].
+    /// The object that is recorded under a file id, or a meeting's archive if `file` is [`ARCHIVE_FILE`]. A shared file or
+    /// a slide can be in a pack, so those are found with [`Self::file_content`].
     #[must_use]
     pub fn object(&self, meeting: MeetingId, file: FileId) -> Option<&StoredObject> {
         if file == ARCHIVE_FILE {
@@ -182,7 +183,8 @@ impl State {
     /// The storage used by a meeting's files, without its recordings.
     #[must_use]
     pub fn storage_use(&self, meeting: MeetingId) -> StorageUse {
-        self.index.storage.get(&meeting).copied().unwrap_or_default()
+        let stored = self.index.storage.get(&meeting).copied().unwrap_or_default();
+        StorageUse { bytes: stored.bytes.saturating_sub(self.gap_bytes(meeting)), ..stored }
     }
 
     /// The storage used by a meeting's recordings.
@@ -194,7 +196,7 @@ impl State {
     /// The bytes used by a tenant's objects, including recordings.
     #[must_use]
     pub fn stored_bytes_of(&self, tenant: &TenantId) -> u64 {
-        self.index.tenant_storage.get(tenant).copied().unwrap_or(0)
+        self.index.tenant_storage.get(tenant).copied().unwrap_or(0).saturating_sub(self.gap_bytes_of(tenant))
     }
 
     /// How many more bytes of files can be stored for a meeting; `None` if there is no limit.
@@ -266,7 +268,7 @@ impl State {
     pub(crate) fn set_place(&mut self, meeting: MeetingId, file: FileId, place: ObjectPlace) {
         if let Some(mut archive) = self.archive(meeting).filter(|_| file == ARCHIVE_FILE).cloned() {
             archive.object.place = place;
-            self.archives.insert(meeting, archive);
+            self.archives.insert(meeting, Arc::new(archive));
         } else if let Some(object) = self.objects.get(&(meeting, file)) {
             let object = Arc::new(StoredObject { place, ..StoredObject::clone(object) });
             self.objects.insert((meeting, file), object);

@@ -9,6 +9,9 @@ use uuid::Uuid;
 /// How many unchanged meetings a search examines in turn. This finds those that never started, and late changes to a series.
 const SWEEP_STEP: usize = if cfg!(test) { 2 } else { 100 };
 
+/// How many meetings a search finds for packing, so that an upgrade does not enter all old archives into the queue.
+const PACKED_AT_ONCE: usize = 1_000;
+
 #[derive(Debug, Default)]
 pub(super) struct Candidates {
     cursor: MeetingCursor,
@@ -38,6 +41,7 @@ impl Candidates {
             found.extend(has_work.then_some(*id));
             has_work || meeting.status == MeetingStatus::Ended
         });
+        found.extend(state.meetings_to_pack().take(PACKED_AT_ONCE));
         found
     }
 }
@@ -46,6 +50,7 @@ fn has_work(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
     state.can_archive(meeting, now)
         || !state.kinds_to_seal(meeting, now).is_empty()
         || state.has_leftover_segments(meeting)
+        || state.has_past_files_to_pack(meeting)
 }
 
 #[cfg(test)]

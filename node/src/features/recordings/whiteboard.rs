@@ -41,7 +41,8 @@ impl Recorder {
         let look = move || (follower.look(&state, &recording, at_ms), follower);
         let ((mut changes, image), mut follower) = spawn_blocking(look).await.ok()?;
         let Some(image) = image else { return Some((changes, follower)) };
-        let Ok(Ok(content)) = timeout(IMAGE_TIMEOUT, self.read(&image.object, 0..image.object.size)).await else {
+        let Ok(Ok(content)) = timeout(IMAGE_TIMEOUT, self.read(&image.content.object, image.content.range())).await
+        else {
             tracing::info!(recording = %task.recording, "could not record an image on a whiteboard; trying again");
             return Some((changes, follower));
         };

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use plenary_api::features::whiteboards::timeline::StreamedSlide;
-use plenary_directory::model::{ObjectId, ParticipantId};
+use plenary_directory::model::{FileContent, ParticipantId};
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
@@ -51,9 +51,8 @@ impl Streamer {
                 to.send_replace(None);
                 continue;
             };
-            let is_current = |drawn: &StreamedSlide| {
-                *drawn == slide || drawn.object.id == slide.object.id && Instant::now() < rests_until
-            };
+            let is_current =
+                |drawn: &StreamedSlide| *drawn == slide || drawn.image == slide.image && Instant::now() < rests_until;
             if drawn.as_ref().is_some_and(is_current) {
                 continue;
             }
@@ -72,13 +71,13 @@ impl Streamer {
     }
 
     /// Reads a page's image, unless it is the `last` one.
-    async fn read_slide(&self, slide: &StreamedSlide, last: &mut Option<(ObjectId, Bytes)>) -> Option<Bytes> {
-        if last.as_ref().is_none_or(|(id, _)| *id != slide.object.id) {
+    async fn read_slide(&self, slide: &StreamedSlide, last: &mut Option<(FileContent, Bytes)>) -> Option<Bytes> {
+        if last.as_ref().is_none_or(|(image, _)| *image != slide.image) {
             let Ok(Ok(content)) = timeout(IMAGE_TIMEOUT, slide.read_image(&*self.storage)).await else {
-                tracing::info!(object = %slide.object.id, "could not read a slide for a live stream; trying again");
+                tracing::info!(object = %slide.image.object.id, "could not read a slide for a live stream; trying again");
                 return None;
             };
-            *last = Some((slide.object.id, content));
+            *last = Some((slide.image.clone(), content));
         }
         last.as_ref().map(|(_, content)| content.clone())
     }

@@ -45,7 +45,7 @@ async fn deleted_and_damaged_objects_are_reported_on_all_nodes_until_they_are_pu
             }
         }
         assert_eq!(cluster.conditions(1, &[]).await.len(), usize::from(is_deleted), "only damage takes a read to find");
-        assert!(cluster.read(0, &object).await.is_err_and(|error| reading::is_permanent(&error)));
+        assert!(cluster.read(0, &object).await.is_err_and(|error| plenary_api::ports::storage::is_permanent(&error)));
         cluster.put_back(2, &object, vec![1; 10]).await.expect_err("the hash differs");
         for node in 0..3 {
             assert_eq!(cluster.conditions(node, &[]).await, [Condition::Lost]);

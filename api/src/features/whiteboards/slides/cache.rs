@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use parking_lot::Mutex;
-use plenary_directory::model::{ObjectId, StoredObject};
+use plenary_directory::model::{FileContent, ObjectId};
 use tokio::sync::OnceCell;
 
 use super::read_image;
@@ -24,25 +24,26 @@ pub(crate) struct SlideCache(Mutex<VecDeque<Entry>>);
 
 #[derive(Debug)]
 struct Entry {
-    object: ObjectId,
+    /// The object that holds the image, and its offset there.
+    place: (ObjectId, u64),
     size: u64,
     content: Arc<OnceCell<Bytes>>,
 }
 
 impl SlideCache {
     /// Returns an image. Simultaneous callers share one read; if that fails, the next caller tries again.
-    pub(super) async fn read(&self, storage: &dyn Storage, object: &StoredObject) -> Result<Bytes, StorageError> {
-        let content = self.entry(object.id, object.size);
-        content.get_or_try_init(|| read_image(storage, object)).await.cloned()
+    pub(super) async fn read(&self, storage: &dyn Storage, image: &FileContent) -> Result<Bytes, StorageError> {
+        let content = self.entry((image.object.id, image.offset), image.size);
+        content.get_or_try_init(|| read_image(storage, image)).await.cloned()
     }
 
-    fn entry(&self, object: ObjectId, size: u64) -> Arc<OnceCell<Bytes>> {
+    fn entry(&self, place: (ObjectId, u64), size: u64) -> Arc<OnceCell<Bytes>> {
         let mut entries = self.0.lock();
-        if let Some(known) = entries.iter().rfind(|one| one.object == object) {
+        if let Some(known) = entries.iter().rfind(|one| one.place == place) {
             return Arc::clone(&known.content);
         }
         let content = Arc::default();
-        entries.push_back(Entry { object, size, content: Arc::clone(&content) });
+        entries.push_back(Entry { place, size, content: Arc::clone(&content) });
         while entries.len() > IMAGES_MAX || entries.iter().map(|one| one.size).sum::<u64>() > BYTES_MAX {
             entries.pop_front();
         }
@@ -60,7 +61,7 @@ mod tests {
     fn the_oldest_images_make_room() {
         for (size, fitting) in [(2_000_000, 16), (1, 500)] {
             let cache = SlideCache::default();
-            let entry = |number: u128| cache.entry(ObjectId::from_uuid(Uuid::from_u128(number)), size);
+            let entry = |number: u128| cache.entry((ObjectId::from_uuid(Uuid::from_u128(number)), 0), size);
             (0..=fitting).for_each(|number| entry(number).set(Bytes::new()).unwrap());
             assert_eq!([fitting, 1, 0].map(|number| entry(number).initialized()), [true, true, false]);
         }

@@ -5,7 +5,7 @@ use std::ops::Range;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use futures_util::{StreamExt, stream};
-use plenary_directory::model::{SlideSize, StoredObject, WhiteboardId};
+use plenary_directory::model::{FileContent, SlideSize, WhiteboardId};
 use plenary_directory::state::{ContentKind, State, WhiteboardRejection};
 
 use super::cache::SlideCache;
@@ -83,11 +83,11 @@ async fn image(
     let (app, found) = (&request.app, |state: &State| find_page(&request, state, id, number, size).map(drop));
     // The client may have learnt of the turn from a node that is ahead of this one.
     let state = find_state(app, consistency, found).await?;
-    let Page { file, object, .. } = find_page(&request, &state, id, number, size)?;
-    let (media_type, object) = (image_type(&file.media_type).unwrap_or("application/octet-stream"), object.clone());
+    let page = find_page(&request, &state, id, number, size)?;
+    let (media_type, image) = (image_type(&page.file.media_type).unwrap_or("application/octet-stream"), page.content());
     drop(state);
-    let tag = names::hex(&object.sha256[..16]);
-    let mut response = wanted.respond(&tag, object.size, |range| read_range(app, &object, range)).await?;
+    let tag = names::hex(&image.sha256[..16]);
+    let mut response = wanted.respond(&tag, image.size, |range| read_range(app, &image, range)).await?;
     if response.status() != StatusCode::RANGE_NOT_SATISFIABLE {
         // Browsers may cache the image, but must revalidate each time, so that access is checked again.
         let headers =
@@ -97,8 +97,8 @@ async fn image(
     Ok(StoredFile(response))
 }
 
-async fn read_range(app: &App, object: &StoredObject, range: Range<u64>) -> Result<Content, StorageError> {
-    let content = app.feature::<SlideCache>().read(&*app.services.storage, object).await?;
+async fn read_range(app: &App, image: &FileContent, range: Range<u64>) -> Result<Content, StorageError> {
+    let content = app.feature::<SlideCache>().read(&*app.services.storage, image).await?;
     let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).unwrap_or(usize::MAX).min(content.len()));
     Ok(stream::iter([Ok(content.slice(start..end))]).boxed())
 }

@@ -7,7 +7,7 @@ use std::iter::once;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use plenary_directory::model::{
-    ElementId, FileId, ParticipantId, ParticipantStatus, Recording, StoredObject, WhiteboardElement, WhiteboardId,
+    ElementId, FileContent, FileId, ParticipantId, ParticipantStatus, Recording, WhiteboardElement, WhiteboardId,
 };
 use plenary_directory::state::State;
 use plenary_recording::WhiteboardWriter;
@@ -51,7 +51,7 @@ pub struct Changes {
 /// An image that the caller has to read from storage, for [`Follower::add_image`].
 #[derive(Debug)]
 pub struct WantedImage {
-    pub object: StoredObject,
+    pub content: FileContent,
     whiteboard: WhiteboardId,
     file: FileId,
     media_type: String,
@@ -226,7 +226,7 @@ impl Recorded {
     /// The image of a slide, unless it is recorded already.
     fn image_of(&self, page: Page<'_>, owner: ParticipantId, deck: WhiteboardId, now_ms: u64) -> Option<WantedImage> {
         self.is_due(page.file.id, owner, now_ms).then(|| WantedImage {
-            object: page.object.clone(),
+            content: page.content(),
             whiteboard: deck,
             file: page.file.id,
             media_type: page.file.media_type.clone(),
@@ -247,14 +247,14 @@ impl Recorded {
             // An element can name any file of the meeting: one from a private message, or a slide that was not shown.
             let file = state.file(recording.meeting, id);
             let file = file.filter(|file| file.whiteboard == Some(whiteboard) && file.slide.is_none())?;
-            let object = state.object(recording.meeting, id).filter(|object| object.size <= IMAGE_BYTES_MAX)?;
+            let content = state.file_content(file).filter(|content| content.size <= IMAGE_BYTES_MAX)?;
             let (media_type, owner) = (&file.info.media_type, file.participant);
             let is_wanted = self.is_due(id, owner, now_ms)
                 && IMAGE_TYPES.contains(&media_type.as_str())
                 && is_recorded(state, recording, owner);
             is_wanted.then(|| {
-                let (object, media_type) = (object.clone(), media_type.clone());
-                WantedImage { object, whiteboard, file: id, media_type, owner, is_slide: false }
+                let media_type = media_type.clone();
+                WantedImage { content, whiteboard, file: id, media_type, owner, is_slide: false }
             })
         })
     }

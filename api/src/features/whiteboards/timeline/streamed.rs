@@ -5,7 +5,7 @@ use std::iter::once;
 use axum::body::Bytes;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use plenary_directory::model::{ElementId, FileInfo, MeetingId, ParticipantId, StoredObject, WhiteboardElement};
+use plenary_directory::model::{ElementId, FileContent, FileInfo, MeetingId, ParticipantId, WhiteboardElement};
 use plenary_directory::state::State;
 use serde_json::Value;
 
@@ -20,7 +20,7 @@ use crate::room_bus::Element;
 pub struct StreamedSlide {
     pub presenter: ParticipantId,
     /// The page's image.
-    pub object: StoredObject,
+    pub image: FileContent,
     file: FileInfo,
     number: u16,
     page: Value,
@@ -41,7 +41,7 @@ impl StreamedSlide {
         let drawings = state.elements(deck.id).filter(|(_, stored)| is_streamed(stored));
         Some(Self {
             presenter,
-            object: page.object.clone(),
+            image: page.content(),
             file: page.file.clone(),
             number: page.number,
             page: page.element(),
@@ -55,7 +55,7 @@ impl StreamedSlide {
     /// # Errors
     /// If the storage is unavailable.
     pub async fn read_image(&self, storage: &dyn Storage) -> Result<Bytes, StorageError> {
-        read_image(storage, &self.object).await
+        read_image(storage, &self.image).await
     }
 
     /// Draws the page as [`Replay::picture`] does. This takes long if there are many drawings.

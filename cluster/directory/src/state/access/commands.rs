@@ -137,6 +137,7 @@ impl Command {
                 ArchiveCommand::Seal { .. }
                 | ArchiveCommand::Restore { .. }
                 | ArchiveCommand::SealSegment { .. }
+                | ArchiveCommand::Pack { .. }
                 | ArchiveCommand::GiveUp { .. },
             ) => keeps_access(NONE),
             Self::Breakout(command) => match command {

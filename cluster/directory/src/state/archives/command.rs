@@ -38,6 +38,9 @@ pub enum ArchiveCommand {
     SealSegment { meeting: MeetingId, kind: SegmentKind, object: Arc<StoredObject> },
     /// Drops a lost archive or segment, and keeps its meeting without that content.
     GiveUp { meeting: MeetingId, file: FileId },
+    /// Moves files into a [pack](super::packs), which has their contents in this order. If one of them is deleted or not
+    /// resident, the command succeeds without moving any, and the nodes delete the object.
+    Pack { meeting: MeetingId, files: Vec<FileId>, object: Arc<StoredObject> },
 }
 
 enum_layout!(ArchiveCommand {
@@ -45,6 +48,7 @@ enum_layout!(ArchiveCommand {
     1 since 3: Restore { meeting, sealed, number, bytes },
     2 since 4: SealSegment { meeting, kind, object },
     3 since 4: GiveUp { meeting, file },
+    4 since 6: Pack { meeting, files, object },
 });
 
 impl ArchiveCommand {
@@ -64,7 +68,9 @@ impl FeatureCommand for ArchiveCommand {
     fn properties(&self) -> Properties<'_> {
         match self {
             Self::GiveUp { meeting, .. } => Properties::audited_in("meeting.give_up_archive", *meeting).frees_space(),
-            Self::Seal { .. } | Self::SealSegment { .. } | Self::Restore { .. } => Properties::default().frees_space(),
+            Self::Seal { .. } | Self::SealSegment { .. } | Self::Restore { .. } | Self::Pack { .. } => {
+                Properties::default().frees_space()
+            }
         }
     }
 
@@ -76,6 +82,7 @@ impl FeatureCommand for ArchiveCommand {
             }
             Self::SealSegment { meeting, kind, object } => state.seal_segment(*meeting, *kind, object),
             Self::GiveUp { meeting, file } => state.give_up(*meeting, *file)?,
+            Self::Pack { meeting, files, object } => state.pack(*meeting, files, object),
         }
         Ok(Applied::Done)
     }
@@ -124,6 +131,7 @@ impl State {
             participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
             messages: 0,
             bytes: 0,
+            is_packed: self.has_packs(),
         };
         declarations().for_each(|kind| (kind.archiving.summarise)(self, id, &mut archive));
         self.trim_outbox_texts();
@@ -133,10 +141,9 @@ impl State {
         for (number, row) in (0..).zip(more.chunks(PEOPLE_PER_ROW)) {
             self.archived_people.insert((id, number), row.into());
         }
-        for list in self.lists_of(id, &archive) {
-            self.index.archived.insert(list, id);
-        }
-        self.archives.insert(id, archive);
+        let lists = self.lists_of(id, &archive);
+        self.index.archived.insert(id, lists);
+        self.archives.insert(id, Arc::new(archive));
     }
 
     fn add_chunk(&mut self, id: MeetingId, sealed: u64, number: u32, bytes: &Arc<[u8]>) -> Result<(), Rejection> {
@@ -161,9 +168,8 @@ impl State {
     /// Removes the row of an archive. The nodes then delete its object.
     fn remove_archive(&mut self, id: MeetingId) {
         let Some(archive) = self.archives.remove(&id) else { return };
-        for list in self.lists_of(id, &archive) {
-            self.index.archived.remove(list, id);
-        }
+        let lists = self.lists_of(id, &archive);
+        self.index.archived.remove(id, lists);
         self.release_archived_names(id, &archive);
         self.archived_people.remove_meeting(id);
         self.archived_witnesses.remove_meeting(id);

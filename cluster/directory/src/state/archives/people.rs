@@ -178,7 +178,8 @@ impl State {
         entries.into_iter().collect()
     }
 
-    /// The people of a tenant's archives who were not in the user directory, except those with a throwaway id.
+    /// The people of a tenant's archives who were not in the user directory, except those with a throwaway id, and
+    /// LiveKit's identities that came only once.
     pub fn archived_names(&self, tenant: &TenantId) -> impl Iterator<Item = (&UserId, &ArchivedPerson)> {
         self.archived_names.prefixed(tenant, None).map(|((_, id), person)| (id, person))
     }
@@ -190,6 +191,10 @@ impl State {
         }
         let named = self.participants(meeting.id).filter_map(|one| {
             let id = one.person().filter(|id| !id.is_throwaway() && !self.is_in_directory(&meeting.tenant, id))?;
+            // Many applications of LiveKit make up an identity for each visit, and nothing in it says so.
+            if id.application_identity().is_some() && !self.is_in_archives(&meeting.tenant, &id) {
+                return None;
+            }
             let person = ArchivedPerson { name: one.name.clone(), is_unverified: one.is_unverified() };
             Some((one.user.is_some(), key_of(&meeting.tenant, id), person))
         });
@@ -203,17 +208,20 @@ impl State {
 
     /// Deletes the names that no archive needs any more, after this one has left the lists.
     pub(super) fn release_archived_names(&mut self, id: MeetingId, archive: &Archive) {
-        let tenant = archive.meeting().tenant;
-        let is_needed = |list: u32, person: &UserId| {
-            let mut others = self.index.archived.newest(list, None).filter_map(|other| self.archive(other));
-            others.any(|other| self.has_trace_of(&other.meeting(), entry_name(person)))
-        };
+        let (tenant, _) = archive.owner();
         let lists: BTreeSet<u32> = self.archived_people(id, archive).map(list_of_entry).collect();
         let rows = lists.into_iter().flat_map(|list| self.archived_names.prefixed(&(tenant.clone(), list), None));
-        let unused = rows.map(|(key, _)| key).filter(|((_, list), person)| !is_needed(*list, person));
+        let unused = rows.map(|(key, _)| key).filter(|(_, person)| !self.is_in_archives(&tenant, person));
         for key in unused.cloned().collect::<Vec<_>>() {
             self.archived_names.remove(&key);
         }
+    }
+
+    /// Whether any archived meeting in the lists has a record of a person.
+    fn is_in_archives(&self, tenant: &TenantId, person: &UserId) -> bool {
+        let name = entry_name(person);
+        let mut all = self.index.archived.newest(list_of_name(tenant, name), None).filter_map(|id| self.archive(id));
+        all.any(|archive| self.has_trace_of(&archive.meeting(), name))
     }
 
     pub(crate) fn delete_archived_names(&mut self, identity: &PersonIdentity) {
@@ -277,6 +285,10 @@ mod tests {
 
     /// Two archived meetings, each with a member, the learner and two people with throwaway ids.
     fn archived(version: u8) -> (Log, Objects) {
+        archived_with(version, |_| LEARNER.to_owned())
+    }
+
+    fn archived_with(version: u8, learner_of: impl Fn(u128) -> String) -> (Log, Objects) {
         let (mut log, mut objects) = (Log::with_node(), Objects::default());
         log.run(Command::SetClusterVersion { version });
         log.run(chat::update_person("ada", "Ada"));
@@ -284,7 +296,7 @@ mod tests {
         for m in [1, 2] {
             log.run(Command::CreateMeeting(Arc::new(NewMeeting { max_participants: 9, ..new_meeting(m) })));
             log.run(Command::StartMeeting { meeting: meeting(m) });
-            for (n, who) in (10 * m..).zip(["ada", LEARNER, "plenary-app:lms:anonymous-1", &guest]) {
+            for (n, who) in (10 * m..).zip(["ada", &learner_of(m), "plenary-app:lms:anonymous-1", &guest]) {
                 log.run(join(m, n, Some(who), Role::Attendee));
                 let (node, node_epoch, meeting) = (NodeId::new(1), log.epoch(1), meeting(m));
                 let (participant, session) = (person(n), session(n));
@@ -309,6 +321,12 @@ mod tests {
         assert_eq!(names(&log), [(LEARNER, "Person 21")]);
         assert_eq!(log.state.delete_archived_meeting(meeting(2)), Ok(Applied::Done));
         assert_eq!(names(&log), []);
+    }
+
+    #[test]
+    fn the_name_of_a_livekit_identity_is_kept_only_if_it_returns() {
+        assert_eq!(names(&archived_with(6, |m| format!("livekit:random-{m}")).0), []);
+        assert_eq!(names(&archived_with(6, |_| "livekit:7".to_owned()).0), [("livekit:7", "Person 21")]);
     }
 
     #[test]

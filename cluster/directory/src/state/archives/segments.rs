@@ -131,7 +131,7 @@ impl State {
         else {
             return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
         };
-        self.remove_past_rows(id, kind, &rows);
+        self.remove_past_rows(id, &rows);
         self.trim_outbox_texts();
         let (entries, bytes) = ((kind.declaration().count)(&rows) as u64, self.removed_bytes(id));
         self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable });
@@ -181,6 +181,13 @@ impl State {
         }
         self.finish_segment_erasures(id);
         all_segments().for_each(|segments| (segments.details.after_removal)(self, id));
+    }
+
+    /// Drops the segments of one kind without reading them.
+    pub(crate) fn delete_segments_of(&mut self, series: MeetingId, kind: SegmentKind) {
+        for sealed in self.segments_of(series, kind).map(|(sealed, _)| sealed).collect::<Vec<_>>() {
+            self.remove_segment((series, sealed));
+        }
     }
 
     pub(crate) fn delete_segments(&mut self, series: MeetingId) {

@@ -59,6 +59,8 @@ impl Details {
 pub(crate) enum Split {
     /// A segment has the entries of one or more occurrences.
     ByTime(SegmentKind),
+    /// A segment has the entries of one or more records of another kind, and is read only for those.
+    WithOwners(SegmentKind),
     /// Each entry has a segment of its own.
     ByEntry(fn(&State, MeetingId) -> Vec<SegmentKind>),
 }
@@ -106,7 +108,7 @@ impl ContentKind {
     /// The kinds of segment in which a series can have this content.
     pub(crate) fn segment_kinds(self, state: &State, series: MeetingId) -> Vec<SegmentKind> {
         match self.declaration().archiving.segments.as_ref().map(|segments| segments.split) {
-            Some(Split::ByTime(kind)) => vec![kind],
+            Some(Split::ByTime(kind) | Split::WithOwners(kind)) => vec![kind],
             Some(Split::ByEntry(kinds)) => kinds(state, series),
             None => Vec::new(),
         }

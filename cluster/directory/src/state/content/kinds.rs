@@ -45,7 +45,7 @@ content_kinds! {
 /// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SegmentKind {
-    /// Messages and their reactions. The records of their files stay resident.
+    /// Messages and their reactions. The records of their files come along if those are packed.
     Chat,
     Captions,
     /// Closed polls and their votes.
@@ -55,6 +55,8 @@ pub enum SegmentKind {
     Quality,
     /// All elements of one whiteboard.
     Drawing(WhiteboardId),
+    /// The records of the packed slides and images of whiteboards.
+    Files,
 }
 
 enum_layout!(SegmentKind {
@@ -65,6 +67,7 @@ enum_layout!(SegmentKind {
     4 since 4: Attendance,
     5 since 4: Quality,
     6 since 4: Drawing(whiteboard),
+    7 since 6: Files,
 });
 
 impl SegmentKind {
@@ -77,6 +80,7 @@ impl SegmentKind {
             Self::Attendance => ContentKind::Attendance,
             Self::Quality => ContentKind::Quality,
             Self::Drawing(_) => ContentKind::Whiteboards,
+            Self::Files => ContentKind::Files,
         }
     }
 }
@@ -88,7 +92,7 @@ other_tables! {
     // These go when it is deleted too, but stay in memory while it is archived.
     resident: rooms, mails, reminded, waiting_room_messages, objects, recording_shares, watch_links, platform_meetings,
         callbacks, archives, archived_people, archived_witnesses, archived_visitors, archived_occurrences,
-        restored_chunks, segments, segment_chunks, segment_erasures;
+        restored_chunks, segments, segment_chunks, segment_erasures, pack_gaps;
     // These go when the occurrence ends.
     live: audiences, streams, livekit_rooms, announced_sessions, awaited_tracks, rehearsals, vacancies, room_settings,
         documents, node_choices;

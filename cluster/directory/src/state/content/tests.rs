@@ -9,6 +9,7 @@ use super::{ContentKind, Expiry};
 use crate::model::{
     ConsentSource, FileId, LiveKitClient, LiveKitRoom, PollKind, PublishedTrack, ShareAudience, Source,
 };
+use crate::state::archives::packs::tests::pack_command;
 use crate::state::archives::tests::{Objects, forget};
 use crate::state::tests::*;
 use crate::state::{
@@ -226,6 +227,9 @@ fn series() -> BTreeSet<&'static str> {
     one.end();
     one.run(Command::Poll(crate::state::PollCommand::UnlinkVotes));
 
+    let plan = one.log.state.next_pack(one.log.state.meeting(MEETING).unwrap(), &BTreeSet::new());
+    one.run(pack_command(&one.log.state, MEETING, &plan));
+    one.run(files::delete(1, 9, 2, false));
     let state = one.log.state.clone();
     for kind in state.kinds_to_seal(state.meeting(MEETING).unwrap(), state.now()) {
         let object = one.objects.put(state.segment_bytes(MEETING, kind).unwrap());

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, File, FileId, FileInfo, MeetingId, Message, Participant, ParticipantId, ParticipantStatus, StorageQuota,
-    StoredObject, Timestamp, Whiteboard, WhiteboardId,
+    Author, File, FileId, FileInfo, MeetingId, Message, Packed, Participant, ParticipantId, ParticipantStatus,
+    StorageQuota, StoredObject, Timestamp, Whiteboard, WhiteboardId,
 };
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
@@ -64,7 +64,10 @@ pub enum FileCommand {
 }
 
 struct_layout!(FileInfo { id, name, media_type, size });
-struct_layout!(File { info, meeting, participant, uploaded_at, message, whiteboard } since 5 { slide });
+struct_layout!(File { info, meeting, participant, uploaded_at, message, whiteboard } since 5 { slide } since 6 {
+    packed,
+});
+struct_layout!(Packed { pack, offset, sha256 });
 enum_layout!(FileCommand {
     0 since 2: Add { meeting, participant, file, object, quota, whiteboard },
     1 since 2: Delete { meeting, file, participant, is_host },
@@ -98,7 +101,7 @@ impl FeatureCommand for FileCommand {
     }
 
     fn need(&self) -> Need {
-        if let Self::Delete { file, .. } = self { Need::file(*file) } else { Need::Nothing }
+        if let Self::Delete { file, .. } = self { Need::File(*file) } else { Need::Nothing }
     }
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
@@ -224,8 +227,8 @@ impl State {
         self.check_storage(meeting, object.size, quota)?;
         self.put_object(meeting, info.id, Arc::clone(object), ContentOf::File);
         let info = FileInfo { size: object.size, ..info.clone() };
-        let uploaded_at = self.now;
-        self.put_file(File { info, meeting, participant, uploaded_at, message: None, whiteboard, slide: None });
+        let (uploaded_at, slide, packed) = (self.now, None, None);
+        self.put_file(File { info, meeting, participant, uploaded_at, message: None, whiteboard, slide, packed });
         Ok(Applied::Done)
     }
 
@@ -303,7 +306,7 @@ impl State {
     pub(crate) fn remove_file(&mut self, meeting: MeetingId, id: FileId) {
         if let Some(file) = self.files.remove(&(meeting, id)) {
             self.index.change_file(Some(&file), None);
-            self.remove_object(meeting, id, ContentOf::File);
+            self.release_content(&file);
         }
     }
 
@@ -362,7 +365,7 @@ impl State {
             let is_sent = |message: &Message| message.files.iter().any(|sent| sent.id == id);
             let may_be_archived = || self.has_archived(file.meeting, SegmentKind::Chat);
             let is_bound = message.is_none_or(|message| message.map_or_else(may_be_archived, is_sent));
-            ensure(is_bound && self.object(file.meeting, id).is_some(), || {
+            ensure(is_bound && self.object_of(file).is_some(), || {
                 format!("{id} has a content, and belongs to the message that it was sent with")
             })?;
             let is_there = file.whiteboard.is_none_or(|one| self.whiteboard(file.meeting, one).is_some());

@@ -178,13 +178,17 @@ impl FeatureCommand for WhiteboardCommand {
     }
 
     fn need(&self) -> Need {
-        let (Self::Draw { whiteboard, .. }
-        | Self::Delete { whiteboard, .. }
-        | Self::Update { whiteboard, is_shown: Some(true), .. }) = self
-        else {
-            return Need::Nothing;
-        };
-        Need::All(SegmentKind::Drawing(*whiteboard))
+        match self {
+            Self::Draw { whiteboard, .. } => Need::All(SegmentKind::Drawing(*whiteboard)),
+            Self::Delete { whiteboard, .. }
+            | Self::Update { whiteboard, is_shown: Some(true), .. }
+            | Self::ShowSlide { whiteboard, opens: true, .. } => Need::Whiteboard(*whiteboard),
+            Self::Create { .. }
+            | Self::CreateSlides { .. }
+            | Self::AddSlide { .. }
+            | Self::Update { .. }
+            | Self::ShowSlide { .. } => Need::Nothing,
+        }
     }
 
     fn execute(&self, state: &mut State, author: Option<&Author>) -> Result<Applied, Rejection> {
@@ -432,6 +436,10 @@ impl State {
         }
         self.delete_images(meeting, id);
         self.whiteboards.remove(&(meeting, id));
+        if self.has_packs() {
+            // An erasure deletes a deck without restoring its drawings.
+            self.delete_segments_of(meeting, SegmentKind::Drawing(id));
+        }
     }
 
     pub(crate) fn delete_whiteboards(&mut self, meeting: MeetingId) {

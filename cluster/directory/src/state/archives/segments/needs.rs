@@ -1,6 +1,6 @@
 //! Which segments a read, a command or the leader's background work needs.
 
-use crate::model::{MeetingId, RecordingId, Timestamp};
+use crate::model::{FileId, MeetingId, RecordingId, Timestamp, WhiteboardId};
 use crate::state::content::{ContentKind, Hold, SegmentKind, Split, declarations};
 use crate::state::{ArchiveObject, State};
 
@@ -14,6 +14,10 @@ pub enum Need {
     Kinds(&'static [ContentKind]),
     /// What the function finds necessary for the entry with this id. An entry needs no segment while it is resident.
     Entry(fn(&State, MeetingId, u128) -> Option<SegmentKind>, u128),
+    /// The record of a file, and the message with which it was sent.
+    File(FileId),
+    /// The drawings, slides and images of a whiteboard.
+    Whiteboard(WhiteboardId),
     /// The content that a recording covers, of one kind or of all.
     Recorded(RecordingId, Option<ContentKind>),
 }
@@ -28,12 +32,16 @@ impl State {
             Need::All(kind) => vec![kind],
             Need::Kinds(kinds) => kinds.iter().flat_map(|kind| kind.segment_kinds(self, id)).collect(),
             Need::Entry(segment_of, entry) => segment_of(self, id, entry).into_iter().collect(),
+            Need::File(file) => self.segments_of_file(id, file),
+            Need::Whiteboard(whiteboard) => {
+                [SegmentKind::Drawing(whiteboard)].into_iter().chain(self.segment_of_images(id, whiteboard)).collect()
+            }
             Need::Recorded(recording, only) => {
                 let Some(start) = self.recording(id, recording).map(|one| one.started_at) else { return Vec::new() };
                 let covered = declarations().filter(|kind| !matches!(kind.hold, Hold::Exempt));
                 let by_time = covered.filter_map(|kind| match kind.archiving.segments.as_ref()?.split {
                     Split::ByTime(kind) => only.is_none_or(|only| kind.content() == only).then_some(kind),
-                    Split::ByEntry(_) => None,
+                    Split::WithOwners(_) | Split::ByEntry(_) => None,
                 });
                 by_time.filter(|kind| self.has_archived_from(id, *kind, start)).collect()
             }

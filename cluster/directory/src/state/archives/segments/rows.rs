@@ -55,10 +55,10 @@ impl State {
         Some((rows, ended_at))
     }
 
-    pub(super) fn remove_past_rows(&mut self, series: MeetingId, kind: SegmentKind, rows: &Self) {
+    pub(super) fn remove_past_rows(&mut self, series: MeetingId, rows: &Self) {
         let mut content = self.content_of(series);
         self.remove_content(&content);
-        (kind.content().declaration().tables.merge)(&mut content.0, rows, Merge::Remove);
+        declarations().for_each(|kind| (kind.tables.merge)(&mut content.0, rows, Merge::Remove));
         self.add_content(Content(content.0.with_rebuilt_index()));
     }
 

@@ -45,6 +45,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
             copy: |state, past, rows| {
                 for (key, message) in state.chat.range((past.series.id, 0)..(past.series.id, past.end)) {
                     rows.chat.insert(*key, Arc::clone(message));
+                    let files = message.files.iter().filter_map(|file| state.files.get(&(key.0, file.id)));
+                    for file in files.filter(|file| file.packed.is_some()) {
+                        rows.files.insert((key.0, file.info.id), Arc::clone(file));
+                    }
                     if let Some(reactions) = state.chat_reactions.get(key) {
                         rows.chat_reactions.insert(*key, Arc::clone(reactions));
                         rows.chat_reactors.copy_prefixed(&state.chat_reactors, key);

@@ -1,12 +1,16 @@
 //! The life cycle of files. One that was sent follows its message or its whiteboard.
 
+use std::sync::Arc;
+
 use uuid::Uuid;
 
 use super::UNSENT_FILES_KEPT_MS;
-use crate::model::{File, FileId, MeetingId, Permission, Timestamp};
+use crate::model::{File, FileId, MeetingId, Permission, SlideSize, Timestamp, Whiteboard, WhiteboardId};
+use crate::state::content::archiving::Past;
 use crate::state::content::expiry::NEVER;
 use crate::state::content::{
-    Archiving, Audience, Declaration, Erasure, Expiry, Hold, Limit, Readable, SegmentKind, Viewer, tables,
+    Archiving, Audience, Declaration, Details, Erasure, Expiry, Hold, Limit, Readable, SegmentKind, Segments, Split,
+    Viewer, tables,
 };
 use crate::state::features::chat::content::segment_at;
 use crate::state::{Action, EventContent, Need, State};
@@ -26,8 +30,26 @@ pub(crate) const CONTENT: Declaration = Declaration {
     limit: Limit::OnWrite,
     hold: Hold::Covered,
     archiving: Archiving {
-        segments: None,
-        has_work: |state, meeting, now| is_overdue(unsent_since(state, meeting), now),
+        segments: Some(Segments {
+            split: Split::WithOwners(SegmentKind::Files),
+            is_due: |state, past| past_images(state, past).next().is_some(),
+            copy: |state, past, rows| {
+                for file in past_images(state, past) {
+                    rows.files.insert((file.meeting, file.info.id), Arc::clone(file));
+                }
+            },
+            count: |rows| rows.files.len(),
+            is_over: |_| false,
+            erase: |state, missed| {
+                if let Some(one) = missed.participant.as_ref().filter(|_| !missed.rows.files.is_empty()) {
+                    state.delete_files_without_message_of(one.meeting, one.id);
+                }
+            },
+            details: Details { after_removal: State::reconcile_files, ..Details::NONE },
+        }),
+        has_work: |state, meeting, now| {
+            is_overdue(unsent_since(state, meeting), now) || state.packs_with_gaps(meeting).next().is_some()
+        },
         due: |state, now| {
             let is_due = |id: &MeetingId| is_overdue(state.archive(*id).and_then(|one| one.unsent_since), now);
             state.index.archived.with_unsent_files().filter(is_due).collect()
@@ -68,17 +90,59 @@ impl Readable for File {
 }
 
 impl Need {
-    /// The message with which a file was sent.
+    /// The slides and images of a whiteboard, without its drawings.
     #[must_use]
-    pub fn file(id: FileId) -> Self {
-        let segment_of = |state: &State, meeting, id| {
-            segment_at(state, meeting, state.file(meeting, FileId::from_uuid(Uuid::from_u128(id)))?.message?)
-        };
+    pub fn images(id: WhiteboardId) -> Self {
+        let segment_of =
+            |state: &State, meeting, id| state.segment_of_images(meeting, WhiteboardId::from_uuid(Uuid::from_u128(id)));
         Self::Entry(segment_of, id.uuid().as_u128())
     }
 }
 
+/// The packed slides and images of the whiteboards that past occurrences have used.
+fn past_images<'s>(state: &'s State, past: &'s Past<'_>) -> impl Iterator<Item = &'s Arc<File>> {
+    let files = state.files.prefixed(&past.series.id, None).map(|(_, file)| file);
+    files.filter(move |file| {
+        file.packed.is_some() && file.whiteboard.is_some_and(|id| state.is_past_whiteboard(past.series, id))
+    })
+}
+
 impl State {
+    /// The segments to read for [`Need::File`].
+    pub(crate) fn segments_of_file(&self, meeting: MeetingId, id: FileId) -> Vec<SegmentKind> {
+        match self.file(meeting, id) {
+            Some(file) => file.message.and_then(|at| segment_at(self, meeting, at)).into_iter().collect(),
+            None if self.has_packs() => vec![SegmentKind::Chat, SegmentKind::Files],
+            None => Vec::new(),
+        }
+    }
+
+    /// The segments that can have slides or images of a whiteboard. One that is newer than they are needs none.
+    pub(crate) fn segment_of_images(&self, series: MeetingId, id: WhiteboardId) -> Option<SegmentKind> {
+        let created_at = self.whiteboard(series, id)?.created_at;
+        self.has_archived_from(series, SegmentKind::Files, created_at).then_some(SegmentKind::Files)
+    }
+
+    /// Follows the restore or the loss of a segment. An erasure may have deleted a deck whose pages were archived, and a
+    /// deck whose pages are lost can't be shown.
+    fn reconcile_files(&mut self, series: MeetingId) {
+        if !self.has_packs() {
+            return;
+        }
+        let is_orphan = |file: &&File| file.whiteboard.is_some_and(|id| self.whiteboard(series, id).is_none());
+        let orphans: Vec<FileId> = self.files(series).filter(is_orphan).map(|file| file.info.id).collect();
+        orphans.into_iter().for_each(|id| self.remove_file(series, id));
+        if !self.has_archived(series, SegmentKind::Files) {
+            let lacks_pages = |deck: &&Whiteboard| {
+                let mut pages = 1..=deck.slides.as_ref().map_or(0, |slides| slides.ready);
+                pages.any(|page| self.slide(deck, page, SlideSize::Small).is_none())
+            };
+            let lost: Vec<WhiteboardId> = self.whiteboards(series).filter(lacks_pages).map(|deck| deck.id).collect();
+            lost.into_iter().for_each(|id| self.remove_whiteboard(series, id));
+        }
+        self.release_unknown_files(series);
+    }
+
     /// Once a series has no archived chat, it is known which files were sent with the messages of a lost segment.
     pub(crate) fn delete_files_of_lost_messages(&mut self, series: MeetingId) {
         if !self.has_archived(series, SegmentKind::Chat) {

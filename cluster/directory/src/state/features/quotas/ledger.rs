@@ -26,7 +26,7 @@ const ROW_BYTES: u64 = 256;
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct Ledger {
     /// The version of the archives that the counters describe. It shares its rows with the state.
-    archives: Table<MeetingId, Archive>,
+    archives: Table<MeetingId, Arc<Archive>>,
     /// The meeting of each parent, because the keys of its rows don't name it.
     parents: Table<Parent, MeetingId>,
     pub(super) charges: Table<MeetingId, Charge>,
@@ -54,8 +54,8 @@ impl Charge {
         Usage { meetings, bytes, memory_bytes: rows.cast_unsigned(), file_bytes: files.cast_unsigned() }
     }
 
-    fn payer(&self, meeting: MeetingId, archives: &Table<MeetingId, Archive>) -> Option<Payer> {
-        self.payer.clone().or_else(|| archives.get(&meeting).map(payer_of_archive))
+    fn payer(&self, meeting: MeetingId, archives: &Table<MeetingId, Arc<Archive>>) -> Option<Payer> {
+        self.payer.clone().or_else(|| archives.get(&meeting).map(|archive| archive.owner()))
     }
 }
 
@@ -111,11 +111,6 @@ fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
     ROW_BYTES + (KeyWriter::of(key).bytes().len() + measure(value).0) as u64
 }
 
-fn payer_of_archive(archive: &Archive) -> Payer {
-    let Meeting { tenant, creator, .. } = archive.meeting();
-    (tenant, creator)
-}
-
 fn usage_of_archive(archive: &Archive) -> Usage {
     Usage { meetings: 1, bytes: archive.bytes, ..Usage::default() }
 }
@@ -127,7 +122,7 @@ impl Ledger {
     }
 
     pub(super) fn usage(&self, meeting: MeetingId) -> Usage {
-        let archived = self.archives.get(&meeting).map(usage_of_archive);
+        let archived = self.archives.get(&meeting).map(|archive| usage_of_archive(archive));
         self.resident_usage(meeting) + archived.unwrap_or_default()
     }
 
@@ -176,7 +171,7 @@ impl Ledger {
     fn add_changed_archives(&self, state: &State, changes: &mut BTreeMap<MeetingId, Size>, bookings: &mut Bookings) {
         for (meeting, before, now) in state.archives.changes(&self.archives) {
             for (side, archive) in [before, now].into_iter().enumerate() {
-                archive.iter().for_each(|one| add(bookings, payer_of_archive(one), side, usage_of_archive(one)));
+                archive.iter().for_each(|one| add(bookings, one.owner(), side, usage_of_archive(one)));
             }
             if self.charges.contains_key(meeting) {
                 changes.entry(*meeting).or_default();

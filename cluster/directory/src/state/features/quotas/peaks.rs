@@ -2,6 +2,7 @@
 //! when the largest one has shrunk below another.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use super::ledger::{Charge, Payer};
 use super::{Quota, Usage};
@@ -13,7 +14,7 @@ use crate::state::{Archive, State};
 #[derive(Debug, Default)]
 pub struct UsagePeaks {
     charges: Table<MeetingId, Charge>,
-    archives: Table<MeetingId, Archive>,
+    archives: Table<MeetingId, Arc<Archive>>,
     meetings: Peak<MeetingId>,
     users: BTreeMap<&'static str, Counters<Payer>>,
     tenants: BTreeMap<&'static str, Counters<TenantId>>,

@@ -26,11 +26,12 @@ pub(crate) const CONTENT: Declaration = Declaration {
         split: Split::ByEntry(|state, series| {
             state.whiteboards(series).map(|one| SegmentKind::Drawing(one.id)).collect()
         }),
-        // The drawings on a deck stay resident like its pages, so that an erasure can delete all of it at once.
+        // Before cluster version 6, the drawings on a deck stay resident like its pages.
         is_due: |state, past| {
             let SegmentKind::Drawing(id) = past.kind else { return false };
+            let can_leave = |one: &Whiteboard| !one.is_shown && (one.slides.is_none() || state.has_packs());
             !is_live(past.series)
-                && state.whiteboard(past.series.id, id).is_some_and(|one| !one.is_shown && one.slides.is_none())
+                && state.whiteboard(past.series.id, id).is_some_and(can_leave)
                 && state.elements(id).next().is_some()
         },
         copy: |state, past, rows| {
@@ -103,8 +104,8 @@ fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
         let namer = one.named_by.as_ref().and_then(|user| Some(state.participant_of(meeting, user)?.id));
         let people = drawers.chain(images().map(|file| file.participant));
         let people = people.chain(one.creator).chain(namer).chain(one.presenter());
-        if state.has_archived(meeting, SegmentKind::Drawing(id)) {
-            // Its end depends on the archived drawings, so it was counted when they were sealed.
+        if state.has_archived(meeting, SegmentKind::Drawing(id)) || state.segment_of_images(meeting, id).is_some() {
+            // Its end depends on the archived drawings and images, so it was counted when they were sealed.
             inventory.need(end, people);
         } else {
             // Since cluster version 3, the events about its images follow those about the chat's files.

@@ -21,7 +21,9 @@ use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
 use crate::state::records::participants::is_visible;
-use crate::state::{Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, State, WhiteboardRejection};
+use crate::state::{
+    Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, SegmentKind, State, WhiteboardRejection,
+};
 
 /// An upload announces only every this many pages, since each announcement wakes all sessions of the meeting.
 const ANNOUNCED_PAGES: u16 = 10;
@@ -95,12 +97,12 @@ impl State {
             || reader.is_some_and(|reader| self.may_present(deck, reader))
     }
 
-    /// One image of a page.
+    /// One image of a page, with the object that holds it.
     #[must_use]
     pub fn slide(&self, deck: &Whiteboard, page: u16, size: SlideSize) -> Option<(&File, &Slide, &StoredObject)> {
         let id = slide_file(deck.id, page, size);
         let file = self.file(deck.meeting, id).filter(|file| file.whiteboard == Some(deck.id))?;
-        Some((file, file.slide.as_deref()?, self.object(deck.meeting, id)?))
+        Some((file, file.slide.as_deref()?, self.object_of(file)?))
     }
 
     /// Checks that a page can be added to a deck, before its images are uploaded. `uploader` is `None` for a host who has
@@ -176,7 +178,8 @@ impl State {
             let text = if size == SlideSize::Small { new.slide.text.clone() } else { String::new() };
             let (whiteboard, slide) = (Some(id), Some(Arc::new(Slide { text, ..new.slide })));
             self.put_object(meeting, file, Arc::clone(object), ContentOf::File);
-            self.put_file(File { info, meeting, participant, uploaded_at: self.now, message: None, whiteboard, slide });
+            let (uploaded_at, packed) = (self.now, None);
+            self.put_file(File { info, meeting, participant, uploaded_at, message: None, whiteboard, slide, packed });
         }
         if page == 1 || page == pages || page.is_multiple_of(ANNOUNCED_PAGES) {
             self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
@@ -279,9 +282,9 @@ impl State {
     pub(super) fn check_deck(&self, deck: &Whiteboard) -> Result<(), String> {
         let Some(Slides { pages, ready, page, shown, rooms, .. }) = deck.slides.as_deref() else { return Ok(()) };
         let id = deck.id;
-        ensure(ready <= pages && (1..=*ready).all(|page| self.slide(deck, page, SlideSize::Small).is_some()), || {
-            format!("{id} has the pages that are ready")
-        })?;
+        let has_pages = (1..=*ready).all(|page| self.slide(deck, page, SlideSize::Small).is_some())
+            || !deck.is_shown && self.has_archived(deck.meeting, SegmentKind::Files);
+        ensure(ready <= pages && has_pages, || format!("{id} has the pages that are ready"))?;
         ensure(rooms.keys().all(|page| shown.contains(page)), || format!("{id} has rooms only for shown pages"))?;
         let has_current = if *page == 0 { !deck.is_shown && shown.is_empty() } else { shown.contains(page) };
         ensure(has_current && shown.iter().all(|page| (1..=*ready).contains(page)), || {
