@@ -17,6 +17,7 @@ pub(crate) mod codes;
 pub(crate) mod files;
 pub(crate) mod handover;
 pub(crate) mod integrations;
+pub mod jobs;
 pub(crate) mod livekit;
 pub mod mail;
 pub mod meetings;
@@ -67,6 +68,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Analytics", analytics::routes::endpoints()),
         tagged("Attendance", attendance::routes::endpoints()),
         tagged("Audit trail", audit::routes::endpoints()),
+        tagged("Background jobs", jobs::routes::endpoints()),
         tagged("Branding", branding::routes::endpoints()),
         tagged("Breakout rooms", breakouts::routes::endpoints()),
         tagged("Calendar feeds", calendar_feeds::routes::endpoints()),

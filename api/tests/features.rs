@@ -17,6 +17,7 @@ mod encryption;
 mod files;
 mod handover;
 mod hidden_meetings;
+mod jobs;
 mod join_links;
 mod mail;
 mod meetings;

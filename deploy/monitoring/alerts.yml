@@ -360,6 +360,33 @@ groups:
           summary: "The cluster {{ $labels.job }} has no backup."
           runbook: docs/operators/alerts.md#plenarynobackup
 
+      - alert: PlenaryJobsStuck
+        expr: |
+          max by (job, queue) (plenary_jobs_oldest_seconds{queue=~"composites|joining|mail"}) > 6 * 3600
+          or max by (job, queue) (plenary_jobs_oldest_seconds{queue!~"composites|joining|mail"}) > 1800
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "A job in the queue {{ $labels.queue }} of the cluster {{ $labels.job }} has waited for {{ $value | humanizeDuration }}."
+          runbook: docs/operators/alerts.md#plenaryjobsstuck
+
+      - alert: PlenaryJobsFailed
+        # An email to an unknown recipient needs no operator.
+        expr: sum by (job, queue) (increase(plenary_job_failures_total{fault="input",queue!="mail"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster {{ $labels.job }} has given up jobs in the queue {{ $labels.queue }}."
+          runbook: docs/operators/alerts.md#plenaryjobsfailed
+
+      - alert: PlenaryNodeBarred
+        # A bar lapses briefly before each check of the node.
+        expr: max by (job, queue) (max_over_time(plenary_jobs_barred_nodes[5m])) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $value }} node(s) of the cluster {{ $labels.job }} can't do the jobs in the queue {{ $labels.queue }}."
+          runbook: docs/operators/alerts.md#plenarynodebarred
+
       - alert: PlenaryMailUndelivered
         expr: |
           sum by (job) (increase(plenary_mail_attempts_total{outcome="unreachable"}[1h])) > 0

@@ -23,6 +23,7 @@ mod failover;
 mod ffmpeg;
 mod files;
 mod finding;
+mod jobs;
 mod ldap;
 mod links;
 mod load;
@@ -130,6 +131,7 @@ impl Doctor {
         findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
         findings.extend(streams::check(state.streams()));
+        findings.extend(jobs::check(&state, &self.config, self.directory.time()));
         findings.extend(api_keys::check(&state.suspended_keys()));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));

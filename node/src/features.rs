@@ -5,6 +5,7 @@ pub(crate) mod archives;
 pub(crate) mod audit;
 #[cfg(feature = "speech")]
 pub(crate) mod captions;
+pub(crate) mod jobs;
 pub(crate) mod ldap;
 pub(crate) mod mail;
 pub(crate) mod meetings;

@@ -1,6 +1,7 @@
 //! Runs the system's ffmpeg with limits, so that it only uses what calls don't need.
 
 pub(crate) mod layout;
+mod pace;
 mod protocols;
 pub(crate) mod sample;
 mod scratch;
@@ -14,23 +15,17 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::thread;
-use std::time::Duration;
 
-use rustix::process::{Pid, Resource, Rlimit, Signal, kill_process, prlimit, setpriority_process};
+use rustix::process::{Pid, Resource, Rlimit, Signal, prlimit, setpriority_process};
 use tokio::io::AsyncReadExt;
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::runtime::Handle;
-use tokio::time::sleep;
 
+pub(crate) use self::pace::Pace;
 pub(crate) use self::scratch::ScratchFolder;
-use crate::balance::cpu::is_limited;
 
 /// The nice value for the lowest CPU priority. By default, it also sets the I/O priority.
 const LOWEST_PRIORITY: i32 = 19;
-
-/// Under a container's CPU limit, ffmpeg alternates between `WORK` and `REST`. Such limits use 100 ms periods.
-const WORK: Duration = Duration::from_millis(20);
-const REST: Duration = Duration::from_millis(80);
 
 /// ffmpeg leaves the free memory divided by this number to the node.
 const RESERVE_DIVISOR: u64 = 4;
@@ -62,15 +57,17 @@ const GENERAL: &[&str] =
 pub(crate) enum FfmpegError {
     #[error("ffmpeg has failed: {0}")]
     Failed(String),
+    #[error("ffmpeg has failed: {0}")]
+    Memory(&'static str),
     /// Stopped by a signal. Ctrl-C, for example, reaches all processes of a terminal.
     #[error("ffmpeg was stopped: {0}")]
     Stopped(String),
 }
 
 impl FfmpegError {
-    /// Whether another attempt may succeed.
-    pub(crate) const fn is_temporary(&self) -> bool {
-        matches!(self, Self::Stopped(_))
+    /// Whether the cause is certainly not in the input.
+    pub(crate) const fn is_node_fault(&self) -> bool {
+        matches!(self, Self::Memory(_) | Self::Stopped(_))
     }
 }
 
@@ -152,12 +149,10 @@ impl Ffmpeg {
 fn failure(status: ExitStatus, log: &str) -> FfmpegError {
     let has_signal = |signal: Signal| status.signal() == Some(signal.as_raw());
     if has_signal(Signal::KILL) {
-        return FfmpegError::Failed("it was killed, probably because the node ran out of memory".to_owned());
+        return FfmpegError::Memory("it was killed, probably because the node ran out of memory");
     }
     if lacks_memory(log) {
-        return FfmpegError::Failed(
-            "it needs more memory than the node has free: tell the operator, and try again".to_owned(),
-        );
+        return FfmpegError::Memory("it needs more memory than the node has free");
     }
     // The first line of the log names the cause; the last line only names a consequence.
     let mut lines = log.lines().map(without_context).filter(|line| !line.is_empty());
@@ -181,20 +176,6 @@ fn without_context(line: &str) -> &str {
     rest.map_or(line, |(_, text)| text).trim()
 }
 
-/// Pauses ffmpeg periodically under a container's CPU limit. Priorities don't help there: at the limit, all threads are
-/// throttled, including the media workers.
-pub(crate) async fn throttle(process: Option<u32>) {
-    let process = process.and_then(|id| Pid::from_raw(i32::try_from(id).ok()?)).filter(|_| is_limited());
-    let Some(process) = process else { return std::future::pending().await };
-    loop {
-        for (signal, time) in [(Signal::CONT, WORK), (Signal::STOP, REST)] {
-            // Ignore errors, since the process may have exited.
-            let _ = kill_process(process, signal);
-            sleep(time).await;
-        }
-    }
-}
-
 /// Runs a function, or starts a process, at the lowest priority. A process inherits the priority of the thread that
 /// starts it, and a thread can't raise its priority again, so this uses a temporary thread.
 pub(crate) fn with_lowest_priority<T: Send>(start: impl FnOnce() -> io::Result<T> + Send) -> io::Result<T> {
@@ -209,6 +190,8 @@ pub(crate) fn with_lowest_priority<T: Send>(start: impl FnOnce() -> io::Result<T
 
 #[cfg(test)]
 mod tests {
+    use rustix::process::kill_process;
+
     use super::*;
 
     #[tokio::test]
@@ -234,7 +217,7 @@ mod tests {
         );
         assert_eq!(failure(exited(1), "").to_string(), "ffmpeg has failed: exit status: 1");
         let killed = failure(ExitStatus::from_raw(Signal::KILL.as_raw()), "");
-        assert!(killed.to_string().contains("out of memory") && !killed.is_temporary(), "{killed}");
+        assert!(killed.to_string().contains("out of memory") && killed.is_node_fault(), "{killed}");
     }
 
     #[tokio::test]
@@ -251,7 +234,7 @@ mod tests {
         drop(ffmpeg.process.stdin.take());
         tokio::io::copy(&mut output, &mut tokio::io::sink()).await.expect("its output ends");
         let error = ffmpeg.finish().await.expect_err("it has not finished");
-        assert!(error.is_temporary(), "{error}");
+        assert!(error.is_node_fault(), "{error}");
     }
 
     #[tokio::test]

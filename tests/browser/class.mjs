@@ -26,7 +26,7 @@ const STUDENTS = ['Zoë Müller', 'Ben Okafor', 'Chloé Dubois', 'Dan Weiß', 'E
   (name, index) => ({ name, email: `student${index + 1}@school.example` }),
 );
 const [PRESENT, ABSENT] = STUDENTS;
-const ADMINISTRATION = ['users', 'invitations', 'sso', 'policies', 'meetings', 'streams', 'analytics', 'usage', 'audit', 'retention', 'outbox', 'integrations', 'keys', 'webhooks', 'branding', 'cluster'];
+const ADMINISTRATION = ['users', 'invitations', 'sso', 'policies', 'meetings', 'streams', 'analytics', 'usage', 'audit', 'retention', 'outbox', 'jobs', 'integrations', 'keys', 'webhooks', 'branding', 'cluster'];
 
 addInterface();
 

@@ -429,6 +429,37 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryMailUndelivered"}', value: 1 }] }
 
+  - name: PlenaryJobsStuck
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_jobs_oldest_seconds{job="plenary",instance="a",queue="callbacks"}', values: 900+60x30 }
+      - { series: 'plenary_jobs_oldest_seconds{job="plenary",instance="a",queue="composites"}', values: 20700+60x30 }
+      - { series: 'plenary_jobs_oldest_seconds{job="plenary",instance="a",queue="joining"}', values: 7200x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryJobsStuck"}', value: 2 }] }
+
+  - name: PlenaryJobsFailed
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_job_failures_total{job="plenary",instance="a",fault="input",queue="composites"}', values: 0x20 1x10 }
+      - { series: 'plenary_job_failures_total{job="plenary",instance="a",fault="input",queue="mail"}', values: 0+1x30 }
+      - { series: 'plenary_job_failures_total{job="plenary",instance="a",fault="node",queue="composites"}', values: 0+1x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryJobsFailed"}', value: 1 }] }
+
+  - name: PlenaryNodeBarred
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_jobs_barred_nodes{job="plenary",instance="a",queue="composites"}', values: 0x4 1x9 0 1x15 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryNodeBarred"}', value: 1 }] }
+
   - name: PlenaryWebhooksFailing
     interval: 1m
     input_series:

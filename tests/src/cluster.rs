@@ -71,6 +71,17 @@ impl Cluster {
         Ok(cluster)
     }
 
+    /// Starts a node with each of these options.
+    ///
+    /// # Errors
+    /// As [`Cluster::start`].
+    pub async fn start_on_hosts(hosts: impl IntoIterator<Item = HostOptions>) -> Result<Self> {
+        let folder = Self::folder()?;
+        let new = |(number, host)| Node::new(Self::node_folder(&folder, number), 1, "", host);
+        let nodes = (1..).zip(hosts).map(new).collect::<Result<_>>()?;
+        Self::create(folder, nodes).await
+    }
+
     /// Starts a node in each of these zones, of which several may be the same.
     ///
     /// # Errors

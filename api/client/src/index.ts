@@ -220,6 +220,7 @@ export {
   type ScreenContent,
 } from './features/quality/video';
 export type { WeakConnections, Weakness } from './features/quality/weak-connections';
+export { type JobScope, Jobs } from './features/jobs/jobs';
 export { Usage } from './features/quotas/usage';
 export type {
   CreatedApiKey,
@@ -229,6 +230,7 @@ export type {
   ListedMeeting,
   ListedStream,
   LiveKitKey,
+  JobQueue,
   MeetingUsage,
   Node as ClusterNode,
   OutboxEntry,

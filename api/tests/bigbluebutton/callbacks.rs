@@ -84,6 +84,21 @@ async fn a_recording_that_the_platform_has_changed_is_not_announced_again() {
 }
 
 #[tokio::test]
+async fn administrators_see_a_refused_callback_and_retry_it() {
+    let lms = Platform::new().await;
+    lms.site.answer(502, "");
+    lms.create(ENDED).await;
+    lms.end().await;
+    failed(&lms).await;
+    let queues = as_admin(lms.world(), "GET", "jobs", Value::Null).await;
+    let queue = queues.as_array().unwrap().iter().find(|one| one["queue"] == "callbacks").unwrap();
+    assert_eq!((&queue["retrying"], text(&queue["problem"])), (&json!(1), "the answer was 502 Bad Gateway".to_owned()));
+    as_admin(lms.world(), "POST", "jobs/retry", json!({"queue": "callbacks"})).await;
+    let state = lms.state();
+    assert!(state.callbacks().all(|(_, one)| one.due_at <= Some(state.now()) || one.attempts > 1));
+}
+
+#[tokio::test]
 async fn no_callback_goes_to_a_private_network() {
     let lms = Platform::new().await;
     lms.create(&format!("meta_endCallbackUrl={}", lms.server.url.replace("ws://", "https://"))).await;

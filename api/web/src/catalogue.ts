@@ -29,6 +29,7 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./features/audit/en-portal') &
   typeof import('./features/branding/en-portal') &
   typeof import('./features/codes/en-portal') &
+  typeof import('./features/jobs/en-portal') &
   typeof import('./features/keys/en-portal') &
   typeof import('./features/livekit/en-portal') &
   typeof import('./features/lti/en-portal') &

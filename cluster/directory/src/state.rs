@@ -24,6 +24,7 @@ mod growth;
 mod idempotency;
 mod index;
 mod invariant;
+mod jobs;
 mod objects;
 mod pending_resume;
 mod preview;
@@ -166,6 +167,7 @@ pub use features::whiteboards::{
 use idempotency::CompletedRequest;
 pub use idempotency::REQUESTS_CAP;
 use index::Index;
+pub use jobs::{Backlog, Backoff, Bar, JOBS_PER_COMMAND, Job, JobCommand, JobRecord, Queue};
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use pending_resume::PendingResume;
 pub use records::presence::Stay;
@@ -408,6 +410,10 @@ macro_rules! for_each_table {
             248 since 5: callbacks: Table<(MeetingId, u32), crate::state::Callback> => deleted,
             /// The nodes that were chosen for live meetings. The rows are deleted when their meeting ends.
             250 since 4: node_choices: Table<(MeetingId, NodeId), crate::state::NodeChoice> => kept,
+            /// Unfinished background jobs. A row is removed when its job leaves the queue.
+            140 since 6: jobs: Table<crate::state::jobs::JobKey, crate::state::JobRecord> => kept,
+            /// The nodes that are or recently were barred, by the number of the queue.
+            141 since 6: bars: Table<(u32, NodeId), crate::state::Bar> => kept,
         }
     };
 }

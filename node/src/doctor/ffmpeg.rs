@@ -61,7 +61,7 @@ fn judge_results(Results { version, composite, stream }: &Results) -> Vec<Findin
 }
 
 fn judge(output: io::Result<Output>) -> Finding {
-    let affected = "recordings that this node finishes get no combined video, and it encodes no live streams";
+    let affected = "this node creates no combined videos of recordings, and encodes no live streams";
     let fix = "install ffmpeg 5.1 or later with libx264 and libass (`apt install ffmpeg`), or set \
                `recording.compose = false` and `streaming.node_streams = 0`";
     match output {

@@ -1,25 +1,29 @@
 //! The leader moves meetings that are over and past occurrences of series into archives, and restores those in which work is due.
 //!
 //! Each pass looks only at the state, so a new leader continues where the old one stopped. After an upgrade, the same
-//! passes migrate the existing meetings.
+//! passes migrate the existing meetings. What a pass leaves undone enters the queue of archives, so that only a backlog
+//! costs log entries.
 
 mod candidates;
 mod throttled;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
 use plenary_api::Archives;
+use plenary_api::features::jobs::Fault;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Timestamp};
+use plenary_directory::state::{Job, Queue};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::jobs::{Failure, Jobs};
 use crate::ticks;
 use candidates::Candidates;
 pub(crate) use throttled::ThrottledStorage;
@@ -39,9 +43,6 @@ const SCAN_INTERVAL_MAX: Duration = Duration::from_secs(15);
 
 /// The additional time between two scans while nothing is written.
 const QUIET_PAUSE: Duration = Duration::from_secs(5);
-
-/// How long to wait before a meeting is tried again whose archive could not be read or written.
-const RETRY_AFTER: Duration = Duration::from_secs(15);
 
 /// The number of meetings that are worked on concurrently. Each mostly waits for disks and for the log, and with a
 /// million participants, more than a hundred meetings end each second.
@@ -64,8 +65,7 @@ pub(crate) struct Archiver {
     /// The revision at the last scan.
     scanned: Option<u64>,
     next_scan: Instant,
-    /// When to try again to restore each meeting whose archive could not be read.
-    unreadable: HashMap<MeetingId, Instant>,
+    jobs: Jobs,
     /// Held while a large meeting is worked on.
     large: Mutex<()>,
 }
@@ -73,6 +73,7 @@ pub(crate) struct Archiver {
 impl Archiver {
     pub(crate) fn new(archives: Arc<Archives>, clock: Clock, delay: Duration) -> Self {
         Self {
+            jobs: Jobs::new(Arc::clone(&archives) as _, clock.clone()),
             archives,
             clock,
             delay,
@@ -80,7 +81,6 @@ impl Archiver {
             candidates: Candidates::default(),
             scanned: None,
             next_scan: Instant::now(),
-            unreadable: HashMap::new(),
             large: Mutex::new(()),
         }
     }
@@ -102,17 +102,21 @@ impl Archiver {
         self.report();
         let status = self.archives.status();
         if !status.quorum || status.leader != Some(status.node) {
-            self.candidates = Candidates::default();
+            (self.candidates, self.scanned) = (Candidates::default(), None);
             return self.due.clear();
         }
-        self.restore_due().await;
+        let mut left = self.restore_due().await;
         let revision = Some(self.archives.read_local().revision());
         let pause = if revision == self.scanned { QUIET_PAUSE } else { Duration::ZERO };
         if self.next_scan + pause <= Instant::now() {
             self.scanned = revision;
             self.scan().await;
         }
-        self.seal_due().await;
+        left.extend(self.seal_due().await);
+        // Before its first scan, a new leader doesn't know which jobs are still needed.
+        if self.scanned.is_some() {
+            self.jobs.replace(Queue::Archives, &left).await;
+        }
     }
 
     /// The time by which archives expire. It does not follow a clock that has jumped.
@@ -138,22 +142,46 @@ impl Archiver {
         metrics::gauge!("plenary_history_pending_erasures").set(state.deferred_work_count() as f64);
     }
 
-    /// Restores meetings, which carries out their deferred erasures and lets their files and recordings expire.
-    async fn restore_due(&mut self) {
+    /// Restores meetings, which carries out their deferred erasures and lets their files and recordings expire. Returns
+    /// the jobs that are left.
+    async fn restore_due(&self) -> BTreeSet<Job> {
         let (state, now, started) = (self.archives.read_local(), self.now(), Instant::now());
-        self.unreadable.retain(|_, retry_at| *retry_at > started);
-        let due = state.archives_to_restore(now).filter(|id| !self.unreadable.contains_key(id));
-        let due: BTreeSet<MeetingId> = due.take(RESTORES_MAX).collect();
+        let (mut left, mut due) = (BTreeSet::new(), Vec::new());
+        for job in state.archives_to_restore(now).map(restoring) {
+            if left.insert(job) && self.jobs.is_due(&state, job) {
+                due.push(job);
+            }
+            if due.len() == RESTORES_MAX {
+                break;
+            }
+        }
         drop(state);
-        let this = &*self;
-        let restore = |meeting| async move {
-            let _turn = this.turn(meeting).await;
-            (!restore(&this.archives, meeting, now).await).then_some(meeting)
+        due.sort_unstable();
+        let restore = |job: Job| async move {
+            let _turn = self.turn(job.meeting).await;
+            (job, restore(&self.archives, job.meeting, now).await)
         };
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
-        let failed: Vec<Option<MeetingId>> =
-            stream::iter(due).map(restore).buffer_unordered(CONCURRENCY).collect().await;
-        self.unreadable.extend(failed.into_iter().flatten().map(|id| (id, Instant::now() + RETRY_AFTER)));
+        let tried: Vec<Attempt> = stream::iter(due).map(restore).buffer_unordered(CONCURRENCY).collect().await;
+        for job in self.settle(tried).await {
+            left.remove(&job);
+        }
+        left
+    }
+
+    /// Postpones the jobs that have failed, and returns the others.
+    async fn settle(&self, tried: Vec<Attempt>) -> Vec<Job> {
+        let (mut done, mut failed) = (Vec::new(), BTreeMap::<String, Vec<Job>>::new());
+        for (job, result) in tried {
+            match result {
+                Ok(()) => done.push(job),
+                Err(cause) => failed.entry(cause).or_default().push(job),
+            }
+        }
+        for (cause, jobs) in failed {
+            self.jobs.fail(&jobs, &Failure { fault: Fault::Service, cause, epoch: None }).await;
+        }
+        done
     }
 
     /// Looks for the meetings that can be archived.
@@ -163,33 +191,52 @@ impl Archiver {
         let find = move || (candidates.search(&state, now), candidates);
         let Ok((archivable, candidates)) = spawn_blocking(find).await else { return };
         self.candidates = candidates;
-        let due_at = |id: MeetingId| (id, self.due.get(&id).copied().unwrap_or(started + self.delay));
+        let state = self.archives.read_local();
+        // A meeting in the queue has had its delay under an earlier leader.
+        let delay = |id: MeetingId| if state.job(sealing(id)).is_some() { Duration::ZERO } else { self.delay };
+        let due_at = |id: MeetingId| (id, self.due.get(&id).copied().unwrap_or_else(|| started + delay(id)));
         self.due = archivable.into_iter().map(due_at).collect();
         self.next_scan = started + (started.elapsed() * SCAN_SPACING).min(SCAN_INTERVAL_MAX);
     }
 
-    async fn seal_due(&mut self) {
-        let (now, started) = (self.now(), Instant::now());
-        // Begin with the newest meetings, so that they don't wait for a migration.
-        let due: Vec<MeetingId> = self.due.iter().rev().filter(|(_, at)| **at <= started).map(|(id, _)| *id).collect();
+    /// The jobs whose delay was over at `time`. The newest meetings come first, so that they don't wait for a migration.
+    fn overdue(&self, time: Instant) -> Vec<Job> {
+        self.due.iter().rev().filter(|(_, at)| **at <= time).map(|(id, _)| sealing(*id)).collect()
+    }
+
+    /// Returns the jobs that are left.
+    async fn seal_due(&mut self) -> Vec<Job> {
+        let (state, now, started) = (self.archives.read_local(), self.now(), Instant::now());
+        let mut due = self.overdue(started);
+        due.retain(|job| self.jobs.is_due(&state, *job));
+        drop(state);
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
         let this = &*self;
-        let tried = stream::iter(due).map(|meeting| async move {
-            let _turn = this.turn(meeting).await;
-            (meeting, seal(&this.archives, meeting, now).await)
+        let tried = stream::iter(due).map(|job: Job| async move {
+            let _turn = this.turn(job.meeting).await;
+            (job, seal(&this.archives, job.meeting, now).await)
         });
-        for (meeting, is_done) in tried.buffer_unordered(CONCURRENCY).collect::<Vec<_>>().await {
-            if is_done {
-                self.due.remove(&meeting);
-            } else {
-                self.due.insert(meeting, Instant::now() + RETRY_AFTER);
-            }
+        let tried: Vec<Attempt> = tried.buffer_unordered(CONCURRENCY).collect().await;
+        for job in self.settle(tried).await {
+            self.due.remove(&job.meeting);
         }
+        self.overdue(started)
     }
 }
 
-/// Restores what is due of a meeting. Returns `false` if an archive could not be restored.
-async fn restore(archives: &Archives, meeting: MeetingId, now: Timestamp) -> bool {
+/// A job, and why it has failed.
+type Attempt = (Job, Result<(), String>);
+
+const fn sealing(meeting: MeetingId) -> Job {
+    Job { queue: Queue::Archives, meeting, item: 0 }
+}
+
+const fn restoring(meeting: MeetingId) -> Job {
+    Job { queue: Queue::Archives, meeting, item: 1 }
+}
+
+/// Restores what is due of a meeting.
+async fn restore(archives: &Archives, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
     let state = archives.read_local();
     let due = state.archives_due(meeting, now);
     // One erasure or migration can restore years of meetings, so those are sealed without the usual delay.
@@ -203,15 +250,15 @@ async fn restore(archives: &Archives, meeting: MeetingId, now: Timestamp) -> boo
         }
     }
     if is_bulk {
-        seal(archives, meeting, now).await;
+        // If this fails, the next scan finds the meeting.
+        drop(seal(archives, meeting, now).await);
     }
-    is_complete
+    if is_complete { Ok(()) } else { Err("an archive can't be restored".to_owned()) }
 }
 
-/// Archives what can be archived of a meeting. Returns `false` if that failed.
-async fn seal(archives: &Archives, meeting: MeetingId, now: Timestamp) -> bool {
-    let Err(error) = archives.archive(meeting, now).await else { return true };
+/// Archives what can be archived of a meeting.
+async fn seal(archives: &Archives, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
+    let Err(error) = archives.archive(meeting, now).await else { return Ok(()) };
     metrics::counter!("plenary_history_write_failures_total").increment(1);
-    tracing::debug!(%meeting, %error, "could not archive a meeting; it stays in memory and is tried again");
-    false
+    Err(error.to_string())
 }

@@ -22,13 +22,14 @@ use std::time::Duration;
 
 use lettre::message::Mailbox;
 use plenary_api::auth::{CodeKey, Tokens};
+use plenary_api::features::jobs::Fault;
 use plenary_api::features::mail::Writer;
 use plenary_calendar::occurrences::next_start;
 use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Mail, MailKind, MailPause, Meeting, MeetingStatus, RESET_MAIL_LIFETIME, Timestamp};
-use plenary_directory::state::{Applied, Command, Need, State};
+use plenary_directory::state::{Applied, Command, Need, Queue, State};
 use tokio::task::spawn_blocking;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
@@ -335,6 +336,13 @@ impl Mailer {
         let before = Schedule { status: mail.status, refused_since, pause: self.current_pause(state).cloned() };
         let Schedule { status, refused_since, pause } = before.after(self.clock.now(), &outcome);
         self.pause.clone_from(&pause);
+        match outcome {
+            Outcome::Sent => {}
+            Outcome::Refused(_) | Outcome::Dropped(_) => Fault::Input.count(Queue::Mail),
+            Outcome::Postponed(_) | Outcome::Suspected(_) | Outcome::Unavailable(_) => {
+                Fault::Service.count(Queue::Mail)
+            }
+        }
         let id = mail.id;
         let (label, fault) = match outcome {
             Outcome::Sent => ("sent", None),

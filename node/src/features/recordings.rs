@@ -10,7 +10,7 @@
 //! finish    after the end: removes erased people and joins the indexes of the parts; then the recording is playable
 //! complete  when the nodes with missing parts are back: has the recording finished again
 //! join      when it is complete: copies the parts into one object, so that their records leave memory
-//! compose   later, on a lightly loaded node: creates the composite video
+//! compose   later, on a node that claims the job: creates the composite video
 //! ```
 //!
 //! A part that is listed in the directory is on the disks of several nodes, or in the bucket. Losing a node costs only

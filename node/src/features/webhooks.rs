@@ -16,12 +16,15 @@ use std::time::Duration;
 
 use plenary_api::LiveKitEvent;
 use plenary_api::auth::SigningSecrets;
+use plenary_api::features::jobs::Fault;
 use plenary_api::features::webhooks::payload;
 use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, Timestamp, WebhookId};
-use plenary_directory::state::{AttemptResult, Command, Delivery, DeliveryAttempt, State, Webhook, WebhookCommand};
+use plenary_directory::state::{
+    AttemptResult, Command, Delivery, DeliveryAttempt, Queue, State, Webhook, WebhookCommand,
+};
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -264,7 +267,7 @@ impl WebhookSender {
         }
         metrics::gauge!("plenary_webhooks_failing").set(as_float(failing));
         let now = self.clock.now();
-        let before = schedule::earlier(now, RETENTION);
+        let before = now.before(RETENTION);
         if self.is_leader() && state.trusts_time(now) && state.has_old_deliveries(before) {
             let command = Command::Webhook(WebhookCommand::DeleteOld { before });
             if let Err(error) = self.directory.propose(None, command).await {
@@ -293,6 +296,9 @@ fn attempt(
         Outcome::Unreachable(_) => (schedule.after_failure(now, webhook, delivery, &outcome), "unreachable"),
     };
     metrics::counter!("plenary_webhook_attempts_total", "outcome" => label).increment(1);
+    if result != AttemptResult::Accepted {
+        Fault::Service.count(Queue::Webhooks);
+    }
     tracing::debug!(webhook = %webhook.id, event = %delivery.id, outcome = label, "tried to send an event");
     if result != AttemptResult::Accepted && webhook.is_nearly_failing() && !webhook.is_failing() {
         tracing::info!(webhook = %webhook.id, "a webhook is not accepting events; GET /api/webhooks/:id/deliveries shows the reason");

@@ -25,6 +25,7 @@ use crate::features::archives::{Archiver, ThrottledStorage};
 use crate::features::audit::archiver::AuditArchiver;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
+use crate::features::jobs;
 use crate::features::mail::Mailer;
 use crate::features::meetings;
 use crate::features::participants;
@@ -316,6 +317,8 @@ impl Parts {
         let (metrics, data_dir) = (self.metrics.clone(), self.config.data_dir.clone());
         tasks.spawn("metrics", |cancelled| telemetry::maintain_metrics(metrics, data_dir, cancelled));
         tasks.spawn("quotas", |cancelled| quotas::run(self.directory(), self.config.quotas.clone(), cancelled));
+        let (clock, queues) = (self.raft.agreed_clock(), jobs::queues_in_use(&self.config));
+        tasks.spawn("backlogs", |cancelled| jobs::export_backlogs(self.directory(), clock, queues, cancelled));
         let secrets = self.signing_secrets();
         tasks.spawn("signing secrets", |cancelled| signing_secrets::migrate(self.directory(), secrets, cancelled));
         tasks.spawn("time jumps", |cancelled| time_jump::log(self.directory(), self.raft.agreed_clock(), cancelled));

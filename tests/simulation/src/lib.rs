@@ -26,6 +26,7 @@ mod commands;
 mod connections;
 pub mod fault;
 pub mod history;
+mod jobs;
 mod nemesis;
 mod network;
 mod plan;

@@ -15,6 +15,7 @@ simulate --seed N [--trace]          replay one seed; --trace prints every event
 simulate --planted [--seeds A..B]    plant each bug in turn and print the seed that catches it
   --partitions N                     inject only partitions: N rounds per seed, each with agreement within 5 s after it
   --archives                         also move meetings into archives, with late writes and erasures
+  --jobs                             also record classes, and check that each composite is made once
   --calls                            run calls through slow disks, a slow node and chains of failovers
   --nodes N [--zones]                measure traffic and one failure in a cluster of N nodes, or in three distant zones
   --bug NAME                         plant this bug (with --seed, --seeds or --planted)
@@ -28,6 +29,7 @@ struct Arguments {
     partition_rounds: Option<u64>,
     archives: bool,
     calls: bool,
+    jobs: bool,
     nodes: Option<usize>,
     zones: bool,
     trace: bool,
@@ -57,6 +59,7 @@ fn arguments() -> anyhow::Result<Option<Arguments>> {
             }
             "--nodes" => parsed.nodes = Some(value()?.parse().context("--nodes must be a number")?),
             "--calls" => parsed.calls = true,
+            "--jobs" => parsed.jobs = true,
             "--zones" => parsed.zones = true,
             "--archives" => parsed.archives = true,
             "--twice" => parsed.twice = true,
@@ -109,9 +112,9 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
     let seeds = arguments.seeds.clone().unwrap_or(0..100);
     let (mut failed, mut differ, mut all) = (Vec::new(), Vec::new(), Total::default());
     for seed in seeds.clone() {
-        let Arguments { bug, partition_rounds, archives, calls, trace, .. } = *arguments;
+        let Arguments { bug, partition_rounds, archives, calls, jobs, trace, .. } = *arguments;
         let scale = arguments.nodes.map(|nodes| Scale { nodes, has_zones: arguments.zones });
-        let settings = Settings { seed, bug, partition_rounds, archives, calls, keep_trace: trace, scale };
+        let settings = Settings { seed, bug, partition_rounds, archives, calls, jobs, keep_trace: trace, scale };
         let report = simulate(settings);
         for line in &report.trace {
             writeln!(out, "{line}")?;
@@ -127,6 +130,7 @@ fn seeds(arguments: &Arguments, out: &mut impl Write) -> anyhow::Result<bool> {
             let options = partitions
                 + flag(archives, " --archives")
                 + flag(calls, " --calls")
+                + flag(jobs, " --jobs")
                 + &nodes
                 + flag(arguments.zones, " --zones");
             writeln!(out, "seed {seed}: {violation}\n  replay: scripts/simulate --seed {seed}{options} --trace")?;

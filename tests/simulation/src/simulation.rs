@@ -2,6 +2,7 @@
 
 mod archives;
 mod calls;
+mod jobs;
 mod orphans;
 mod partitions;
 mod scale;
@@ -72,6 +73,8 @@ pub struct Settings {
     pub archives: bool,
     /// Whether to run calls through slow disks, a slow node and chains of failovers, with no other faults.
     pub calls: bool,
+    /// Whether classes are recorded, and nodes claim their composites.
+    pub jobs: bool,
     /// Whether to keep the trace as text.
     pub keep_trace: bool,
 }
@@ -103,6 +106,9 @@ pub struct Counts {
     pub longest_recovery: Duration,
     /// What happened to archives.
     pub archives: ArchiveCounts,
+    /// Background jobs, and their failed attempts.
+    pub jobs: u64,
+    pub postponed_jobs: u64,
     /// Simulated time.
     pub time: Duration,
 }
@@ -163,6 +169,7 @@ struct Simulation {
     commands: CommandGenerator,
     clients: Clients,
     has_calls: bool,
+    has_jobs: bool,
     callers: Vec<Caller>,
     slots: BTreeMap<NodeId, Slot>,
     /// The node of each process's task group.
@@ -241,6 +248,7 @@ impl Simulation {
             commands,
             clients,
             has_calls: settings.calls,
+            has_jobs: settings.jobs,
             callers: Vec::new(),
             slots: BTreeMap::new(),
             groups: BTreeMap::new(),
@@ -272,6 +280,9 @@ impl Simulation {
         if self.clients.bucket.is_some() {
             self.archive_everything();
         }
+        if self.has_jobs {
+            self.expect_jobs_done_once();
+        }
         None
     }
 
@@ -299,6 +310,9 @@ impl Simulation {
         }
         if self.clients.bucket.is_some() {
             Workload::start(&self.clients, &mut self.random);
+        }
+        if self.has_jobs {
+            crate::jobs::start(&self.clients, &mut self.random);
         }
     }
 

@@ -2,6 +2,7 @@
 
 mod archives;
 mod executor;
+mod jobs;
 mod seeds;
 
 /// Chooses a number of runs: `scripts/test --full` tries more.

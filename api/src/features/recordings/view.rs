@@ -4,7 +4,7 @@ use plenary_directory::model::{
     Composition, Consent, ConsentSource, MeetingId, Participant, ParticipantId, Recording, RecordingAccess,
     RecordingId, RoomId, Timestamp, WhiteboardId,
 };
-use plenary_directory::state::State;
+use plenary_directory::state::{Job, Queue, State};
 use plenary_protocol::{ConsentName, RecordingState, SourceName};
 use plenary_recording::{Chapter, Codec, Span, Track, Whiteboard};
 use schemars::JsonSchema;
@@ -64,7 +64,7 @@ pub(crate) enum RecordingType {
 pub(crate) struct CompositionProgress {
     status: CompositionStatus,
     percent: u8,
-    /// Why it failed.
+    /// Why it failed, or why it is still waiting.
     problem: Option<String>,
 }
 
@@ -85,7 +85,10 @@ impl RecordingRecord {
             if recording.status.is_running() { recorded_millis(recording, now) } else { recording.duration_ms };
         let (status, percent, problem) = match &recording.composition {
             Composition::None => (CompositionStatus::None, 0, None),
-            Composition::Waiting => (CompositionStatus::Waiting, 0, None),
+            Composition::Waiting => {
+                let problem = state.job_problem(Job::of_recording(Queue::Composites, recording), now);
+                (CompositionStatus::Waiting, 0, problem.map(str::to_owned))
+            }
             Composition::Composing { percent } => (CompositionStatus::Composing, *percent, None),
             Composition::Ready(_) => (CompositionStatus::Ready, 100, None),
             Composition::Failed(cause) => (CompositionStatus::Failed, 0, Some(cause.clone())),

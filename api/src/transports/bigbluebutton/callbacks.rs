@@ -11,13 +11,14 @@ use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use plenary_directory::changes::Topic;
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::{Callback, CallbackKind, Command, PlatformCommand};
+use plenary_directory::state::{Callback, CallbackKind, Command, PlatformCommand, Queue};
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use super::call::Call;
 use super::failure::Failure;
 use crate::app::App;
 use crate::features::integrations::return_url;
+use crate::features::jobs::Fault;
 
 /// The maximum number of concurrent requests. Each meeting has at most one.
 const MAX_REQUESTS: usize = 32;
@@ -25,9 +26,7 @@ const MAX_REQUESTS: usize = 32;
 /// While callbacks are pending, a node checks this often whether it is the leader and one is due.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The delay between attempts doubles from the first to the longest, and the attempts last about three days.
-const FIRST_DELAY: Duration = Duration::from_secs(5);
-const LONGEST_DELAY: Duration = Duration::from_hours(1);
+/// With the backoff of the queue, the attempts last about three days.
 const ATTEMPTS: u32 = 82;
 
 /// The callback that a name in the metadata asks for.
@@ -99,7 +98,9 @@ async fn deliver(app: &App, meeting: MeetingId, callback: Callback) -> MeetingId
         return meeting;
     }
     let Callback { kind, attempts, .. } = callback;
-    let retry_at = send(app, meeting, &callback).await.err().and_then(|cause| {
+    let (problem, backoff) = (send(app, meeting, &callback).await.err(), Queue::Callbacks.backoff());
+    let retry_at = problem.as_deref().and_then(|cause| {
+        Fault::Service.count(Queue::Callbacks);
         if attempts + 1 >= ATTEMPTS {
             tracing::warn!(%meeting, ?kind, cause, "gave up on a callback to a learning platform");
             return None;
@@ -107,16 +108,12 @@ async fn deliver(app: &App, meeting: MeetingId, callback: Callback) -> MeetingId
         if attempts == 0 {
             tracing::info!(%meeting, ?kind, cause, "a callback to a learning platform has failed; trying again");
         }
-        Some(
-            app.services
-                .clock
-                .now()
-                .after(FIRST_DELAY.saturating_mul(2_u32.saturating_pow(attempts)).min(LONGEST_DELAY)),
-        )
+        Some(app.services.clock.now().after(backoff.after_failures(attempts)))
     });
-    let command = Command::Platform(PlatformCommand::RecordCallback { meeting, kind, retry_at });
+    let problem = problem.filter(|_| app.directory().read_local().records_jobs());
+    let command = Command::Platform(PlatformCommand::RecordCallback { meeting, kind, retry_at, problem });
     if app.directory().propose(None, command).await.is_err() {
-        sleep(FIRST_DELAY).await;
+        sleep(backoff.first).await;
     }
     meeting
 }

@@ -51,7 +51,7 @@ impl<'s> Listed<'s> {
     async fn stop_announcing(&self, call: &Call) -> Result<(), Failure> {
         let (meeting, kind) = (self.meeting.id, CallbackKind::RecordingReady);
         if call.state.callback(meeting, kind).is_some_and(|one| one.due_at.is_some()) {
-            let command = PlatformCommand::RecordCallback { meeting, kind, retry_at: None };
+            let command = PlatformCommand::RecordCallback { meeting, kind, retry_at: None, problem: None };
             call.app.directory().propose(None, Command::Platform(command)).await?;
         }
         Ok(())

@@ -500,6 +500,7 @@ pub enum Command {
     Handover(super::HandoverCommand),
     Platform(super::PlatformCommand),
     Integration(super::IntegrationCommand),
+    Job(super::JobCommand),
     Policy(super::PolicyCommand),
     Poll(PollCommand),
     Certificate(super::CertificateCommand),
@@ -550,7 +551,7 @@ macro_rules! feature_commands {
 
 feature_commands! {
     Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover, Integration,
-    LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share,
+    Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share,
     Stream, Webhook, Whiteboard,
 }
 
@@ -644,6 +645,7 @@ enum_layout!(Command {
     360 since 4: Stream(command),
     420 since 5: Handover(command),
     461 since 5: Integration(command),
+    530 since 6: Job(command),
     520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

@@ -83,6 +83,10 @@ pub(crate) struct Index {
     pub(crate) recordings_to_process: Set<(RecordingId, MeetingId)>,
     /// Playable recordings that need a composite.
     pub(crate) recordings_to_compose: Set<(RecordingId, MeetingId)>,
+    /// Those of them that are assigned to a node.
+    pub(crate) assigned_composites: Set<(RecordingId, MeetingId)>,
+    /// Playable recordings whose composite was given up.
+    pub(crate) failed_composites: Set<(RecordingId, MeetingId)>,
     /// Finished recordings whose parts are not joined yet.
     pub(crate) recordings_to_join: Set<(RecordingId, MeetingId)>,
     /// Playable recordings with missing parts.

@@ -23,6 +23,7 @@ impl State {
         self.correct_streams(to);
         self.correct_vacancies(to);
         self.correct_callbacks(to);
+        self.correct_jobs(to);
         Applied::Done
     }
 

@@ -210,8 +210,9 @@ async fn interrupted_membership_change_is_completed() {
     cluster.mesh.isolate(second);
     let mut caller = JoinSet::new();
     let raft = founder.raft.clone();
-    caller
-        .spawn(async move { raft.change_membership(ChangeMembers::ReplaceAllVoters(BTreeSet::from([second])), true).await });
+    caller.spawn(async move {
+        raft.change_membership(ChangeMembers::ReplaceAllVoters(BTreeSet::from([second])), true).await
+    });
     wait_until("the change has begun", || joint(&founder)).await;
     caller.shutdown().await;
     cluster.mesh.heal();

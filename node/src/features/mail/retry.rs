@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use plenary_directory::model::{MailPause, MailStatus, Timestamp};
+use plenary_directory::state::Backoff;
 
 /// How long a postponed email is retried. Mail servers use the same period (RFC 5321 §4.5.4.1).
 const RETRY_PERIOD: Duration = Duration::from_hours(5 * 24);
@@ -77,9 +78,9 @@ impl Schedule {
     }
 }
 
-/// The delay before the next attempt. It equals the time since the first refusal, so it doubles each time.
+/// The delay before the next attempt, if the first refusal was at `since`.
 fn delay(since: Timestamp, now: Timestamp, longest: Duration) -> Duration {
-    Duration::from_millis(now.millis_since(since)).clamp(FIRST_DELAY, longest)
+    Backoff { first: FIRST_DELAY, longest }.after_outage(Duration::from_millis(now.millis_since(since)))
 }
 
 pub(super) fn add(time: Timestamp, by: Duration) -> Timestamp {

@@ -1,6 +1,6 @@
 //! Assigns recordings to nodes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plenary_directory::changes::Topic;
@@ -40,7 +40,7 @@ impl Recorder {
 
     /// Returns whether there was nothing to assign.
     async fn assign(&self, state: &State) -> bool {
-        let commands = [assignments(state), compositions(state)].concat();
+        let commands = assignments(state);
         let is_settled = commands.is_empty();
         self.propose_once(commands).await;
         is_settled
@@ -88,27 +88,6 @@ fn assign(recording: &Recording, node: NodeId) -> RecordingCommand {
     RecordingCommand::Assign { meeting, recording, expected, node }
 }
 
-/// Assigns composite videos (oldest first) to nodes that are not composing (least loaded first). A node that is about
-/// to stop hands its composite over if another node is free.
-fn compositions(state: &State) -> Vec<RecordingCommand> {
-    let is_in_service = |node: NodeId| state.node(node).is_some_and(Node::is_in_service);
-    let waiting = || state.recordings_to_compose();
-    let needs_node = |one: &&Recording| one.recorder.is_none_or(|recorder| !is_in_service(recorder.node));
-    if !waiting().any(|one| needs_node(&one)) {
-        return Vec::new();
-    }
-    let composing: BTreeSet<NodeId> = waiting().filter_map(|one| one.recorder).map(|one| one.node).collect();
-    let mut recording: BTreeMap<NodeId, usize> = BTreeMap::new();
-    state
-        .running_recordings()
-        .filter_map(|one| one.recorder)
-        .for_each(|one| *recording.entry(one.node).or_default() += 1);
-    let free = state.nodes().filter(|node| node.is_available() && !composing.contains(&node.id));
-    let mut free: Vec<NodeId> = free.map(|node| node.id).collect();
-    free.sort_by_cached_key(|node| (recording.get(node).copied(), state.sessions_on(*node)));
-    waiting().filter(needs_node).zip(free).map(|(one, node)| assign(one, node)).collect()
-}
-
 /// The node that should take over from one that is about to stop, if there is one.
 pub(super) fn successor(state: &State, recording: &Recording, leaving: NodeId) -> Option<NodeId> {
     let mut busy: BTreeMap<NodeId, usize> = BTreeMap::new();
@@ -144,10 +123,7 @@ mod tests {
     use plenary_directory::clock::Clock;
     use plenary_directory::directory::Directory;
     use plenary_directory::local::Local;
-    use plenary_directory::model::{
-        FileId, MeetingId, NodeAddresses, ObjectId, ObjectPlace, RecordingId, RoomId, SharedSettings, StoredObject,
-        Timestamp,
-    };
+    use plenary_directory::model::{MeetingId, NodeAddresses, RecordingId, RoomId, SharedSettings, Timestamp};
     use plenary_directory::state::{Applied, NewMeeting, RECORDING_RETENTION_KEY};
     use uuid::Uuid;
 
@@ -169,32 +145,6 @@ mod tests {
         run(directory, Command::StartMeeting { meeting }).await;
         let start = RecordingCommand::Start { meeting, recording, room: None, participant: None };
         run(directory, Command::Recording(start)).await;
-    }
-
-    /// Ends a recording without content.
-    async fn finish(directory: &Local, number: u128) {
-        let id = Uuid::from_u128(number);
-        let (meeting, recording) = (MeetingId::from_uuid(id), RecordingId::from_uuid(id));
-        run(directory, Command::Recording(RecordingCommand::Stop { meeting, recording })).await;
-        let state = directory.read_local();
-        let epoch = state.recording(meeting, recording).and_then(|one| one.recorder).expect("assigned").epoch;
-        let place = ObjectPlace::Nodes(vec![NodeId::new(1)]);
-        let object = Arc::new(StoredObject { id: ObjectId::from_uuid(id), size: 1, sha256: [0; 32], place });
-        let (index, composes) = (FileId::from_uuid(id), true);
-        let (duration_ms, erased, kept_days) = (1, Vec::new(), None);
-        let finish = RecordingCommand::Finish {
-            meeting,
-            recording,
-            epoch,
-            index,
-            object,
-            duration_ms,
-            erased,
-            composes,
-            kept_days,
-            missing: Vec::new(),
-        };
-        run(directory, Command::Recording(finish)).await;
     }
 
     /// Adds a node to the cluster.
@@ -259,7 +209,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn nodes_share_recordings_and_compositions() {
+    async fn nodes_share_recordings() {
         let directory = Local::single(Clock::system(), 1);
         let (first, second) = (NodeId::new(1), add_node(&directory, 2).await);
         for number in 1..=4 {
@@ -268,18 +218,5 @@ mod tests {
         let assigned = carry_out(&directory, assignments(&directory.read_local())).await;
         assert_eq!(assigned, [(1, first), (2, second), (3, first), (4, second)]);
         assert_eq!(assignments(&directory.read_local()), []);
-
-        for number in [1, 2, 3] {
-            finish(&directory, number).await;
-        }
-        let assigned = carry_out(&directory, compositions(&directory.read_local())).await;
-        assert_eq!(assigned, [(1, first), (2, second)], "the first node records nothing any more");
-        assert_eq!(compositions(&directory.read_local()), [], "one at a time on each node");
-
-        run(&directory, Command::DrainNode { node: second, time_ms: 60_000, rate: 0 }).await;
-        assert_eq!(compositions(&directory.read_local()), [], "no other node is free");
-        let third = add_node(&directory, 3).await;
-        let assigned = carry_out(&directory, compositions(&directory.read_local())).await;
-        assert_eq!(assigned, [(2, third)], "the second node is about to stop, and the oldest one comes first");
     }
 }

@@ -4,82 +4,78 @@
 //! A recording stays playable from its parts until the joined object is stored. So a failure, such as a full disk or a
 //! restart, only delays the work.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use futures_util::future::{BoxFuture, ready};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use plenary_api::features::jobs::Fault;
 use plenary_api::ports::storage::StorageError;
 use plenary_directory::model::{FileId, MeetingId, Node, NodeId, ObjectPlace, Recording, RecordingId, StoredObject};
 use plenary_directory::placement;
-use plenary_directory::state::{JoinedParts, RecordingCommand, State};
-use tokio::time::{Instant, sleep, timeout};
+use plenary_directory::state::{Job, JoinedParts, Queue, RecordingCommand, State};
+use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
 use super::Recorder;
+use crate::features::jobs::{Failure, Jobs, Work};
 use crate::storage::Throttle;
-use crate::ticks;
 
-/// How often a node looks for a recording to join, and checks that the current one is still wanted.
+/// How often a node checks that the recording that it joins is still wanted.
 const POLL_INTERVAL: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 1_000 });
-
-/// The delay after the first failure with a recording. It doubles with each further failure.
-const SHORTEST_PAUSE: Duration = Duration::from_millis(if cfg!(test) { 20 } else { 10_000 });
-
-/// The maximum delay between two attempts with a recording.
-const LONGEST_PAUSE: Duration = Duration::from_hours(1);
 
 /// How long a node tries to record a joined object. The sweep deletes an object that has had no record for an hour, and
 /// a later success would replace the parts with that deleted object.
 const COMMIT_TIMEOUT: Duration = Duration::from_mins(10);
 
-/// The next parts of a recording that this node has to join.
-struct Job {
-    meeting: MeetingId,
-    recording: RecordingId,
-    /// The number and the object of each part.
-    parts: Vec<(u32, StoredObject)>,
-}
+/// This node's work on the queue of joining.
+struct Joining<'r>(&'r Recorder);
 
-impl Recorder {
-    /// Joins the recordings for which this node is responsible. The newest comes first, so that a backlog from an
-    /// upgrade does not keep a meeting in memory that has just ended.
-    pub(super) async fn join_recordings(&self) {
-        // For each recording that has failed: the time of the next attempt, and the delay before it.
-        let mut postponed: BTreeMap<(MeetingId, RecordingId), (Instant, Duration)> = BTreeMap::new();
-        loop {
-            let (state, now) = (self.directory.read_local(), Instant::now());
-            postponed.retain(|(meeting, id), _| state.recording(*meeting, *id).is_some_and(Recording::needs_joining));
-            let job =
-                self.next_job(&state, |one| postponed.get(&(one.meeting, one.id)).is_none_or(|(at, _)| *at <= now));
-            drop(state);
-            if let Some(job) = job {
-                let (meeting, recording) = (job.meeting, job.recording);
-                let Err(error) = self.join(job).await else { continue };
-                tracing::info!(%error, %recording, "could not join the parts of a recording; trying again later");
-                let before = postponed.get(&(meeting, recording));
-                let pause = before.map_or(SHORTEST_PAUSE, |(_, pause)| (*pause * 2).min(LONGEST_PAUSE));
-                postponed.insert((meeting, recording), (Instant::now() + pause, pause));
-            }
-            ticks::next(POLL_INTERVAL).await;
-        }
-    }
+impl Work for Joining<'_> {
+    const QUEUE: Queue = Queue::Joining;
 
-    fn next_job(&self, state: &State, is_due: impl Fn(&Recording) -> bool) -> Option<Job> {
+    /// The newest recording comes first, so that a backlog from an upgrade does not keep a meeting in memory that has
+    /// just ended.
+    fn next(&self, state: &State, is_wanted: &dyn Fn(Job) -> bool) -> Option<Job> {
         // Nodes of an older release can't read joined parts.
         if state.cluster_version() < 3 {
             return None;
         }
-        let recording = state.recordings_to_join().find(|one| is_due(one) && self.is_responsible(state, one))?;
-        let parts = state.parts_to_join(recording);
-        let parts = parts.map(|(number, part)| Some((number, state.object(recording.meeting, part.file)?.clone())));
-        Some(Job { meeting: recording.meeting, recording: recording.id, parts: parts.collect::<Option<_>>()? })
+        let jobs = state.recordings_to_join().map(|one| (Job::of_recording(Queue::Joining, one), one));
+        jobs.filter(|(job, one)| is_wanted(*job) && self.0.is_responsible(state, one)).map(|(job, _)| job).next()
+    }
+
+    fn admits(&self, _: Job, running: usize) -> BoxFuture<'_, Result<bool, String>> {
+        Box::pin(ready(Ok(running == 0)))
+    }
+
+    fn run(&self, job: Job) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(async move {
+            let failure =
+                |error: anyhow::Error| Failure { fault: Fault::Service, cause: error.to_string(), epoch: None };
+            self.0.join(job).await.map_err(failure)
+        })
+    }
+}
+
+/// The number and the object of each part that is joined next.
+fn next_parts(state: &State, recording: &Recording) -> Option<Vec<(u32, StoredObject)>> {
+    let parts = state.parts_to_join(recording);
+    parts.map(|(number, part)| Some((number, state.object(recording.meeting, part.file)?.clone()))).collect()
+}
+
+impl Recorder {
+    /// Joins the recordings for which this node is responsible.
+    pub(super) async fn join_recordings(&self) {
+        Jobs::new(Arc::clone(&self.directory), self.clock.clone()).work(&Joining(self)).await;
     }
 
     /// Whether this node joins the next parts of a recording. The task goes to a node that has the first of them, which
     /// saves traffic and spreads the work. If two nodes disagree, the second copy is discarded.
+    ///
+    /// These nodes take turns after each failure, since a fault of the storage can be that of one node.
     fn is_responsible(&self, state: &State, recording: &Recording) -> bool {
         let first = state.parts_to_join(recording).next();
         let Some(object) = first.and_then(|(_, part)| state.object(recording.meeting, part.file)) else {
@@ -87,10 +83,17 @@ impl Recorder {
         };
         let has_it = |id: NodeId| object.place == ObjectPlace::Bucket || object.place.nodes().contains(&id);
         let candidates = state.nodes().filter(|node: &&Node| node.is_available() && has_it(node.id));
-        placement::for_object(object.id, candidates, &[]).first().is_some_and(|node| node.id == self.node)
+        let failures = state.job(Job::of_recording(Queue::Joining, recording)).map_or(0, |record| record.failures);
+        let nodes = placement::for_object(object.id, candidates, &[]);
+        nodes.get(failures as usize % nodes.len().max(1)).is_some_and(|node| node.id == self.node)
     }
 
-    async fn join(&self, Job { meeting, recording, parts }: Job) -> anyhow::Result<()> {
+    async fn join(&self, job: Job) -> anyhow::Result<()> {
+        let state = self.directory.read_local();
+        let Some(record) = state.recording_of(job) else { return Ok(()) };
+        let (meeting, recording) = (record.meeting, record.id);
+        let parts = next_parts(&state, record).context("a part has no object")?;
+        drop(state);
         let numbers = parts.first().zip(parts.last()).map(|(first, last)| (first.0, last.0));
         let joined = match numbers {
             Some((first, last)) => {

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use plenary_directory::model::Timestamp;
-use plenary_directory::state::{AttemptResult, Delivery, Webhook};
+use plenary_directory::state::{AttemptResult, Backoff, Delivery, Webhook};
 
 use super::receiver::Outcome;
 use crate::config;
@@ -46,14 +46,14 @@ impl Schedule {
         outcome: &Outcome,
     ) -> AttemptResult {
         let jitter = rand::random::<u32>() % (JITTER_PERCENT + 1);
-        let at = |delay: Duration| later(now, delay + delay * jitter / 100);
-        if now.millis_since(delivery.queued_at) >= millis(self.retry_period) {
+        let at = |delay: Duration| now.after(delay + delay * jitter / 100);
+        if now >= delivery.queued_at.after(self.retry_period) {
             // Give up on this event, without pausing the webhook for the next one.
             return AttemptResult::Failed { retry_at: None, pause_until: None };
         }
         let pause_until = match outcome {
             Outcome::Response { retry_after: Some(wait), .. } => {
-                Some(later(now, (*wait).clamp(self.first, LONGEST_REQUESTED_PAUSE.max(self.first))))
+                Some(now.after((*wait).clamp(self.first, LONGEST_REQUESTED_PAUSE.max(self.first))))
             }
             // Too Many Requests (RFC 6585 §4).
             Outcome::Response { status: 429, .. } => Some(at(self.pause(now, webhook))),
@@ -61,25 +61,14 @@ impl Schedule {
                 webhook.is_nearly_failing().then(|| at(self.pause(now, webhook)))
             }
         };
-        let delay = self.first.saturating_mul(2_u32.saturating_pow(delivery.refusals)).min(LONGEST_DELAY);
+        let delay = Backoff { first: self.first, longest: LONGEST_DELAY }.after_failures(delivery.refusals);
         AttemptResult::Failed { retry_at: Some(at(delay)), pause_until }
     }
 
-    /// How long to pause a failing webhook. This equals the time since the first failure, so it doubles each time.
+    /// How long to pause a failing webhook.
     fn pause(self, now: Timestamp, webhook: &Webhook) -> Duration {
         let since = webhook.failing_since.unwrap_or(now);
-        Duration::from_millis(now.millis_since(since)).clamp(self.first, LONGEST_PAUSE.max(self.first))
+        Backoff { first: self.first, longest: LONGEST_PAUSE }
+            .after_outage(Duration::from_millis(now.millis_since(since)))
     }
-}
-
-fn millis(time: Duration) -> u64 {
-    u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
-}
-
-fn later(time: Timestamp, by: Duration) -> Timestamp {
-    Timestamp::from_millis(time.millis().saturating_add_unsigned(millis(by)))
-}
-
-pub(super) fn earlier(time: Timestamp, by: Duration) -> Timestamp {
-    Timestamp::from_millis(time.millis().saturating_sub_unsigned(millis(by)))
 }

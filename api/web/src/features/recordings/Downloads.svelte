@@ -57,7 +57,9 @@
 
 {#if composition.status === 'waiting' || composition.status === 'composing'}
   <p role="status" data-testid="composition">
-    {composition.status === 'waiting' ? words.waiting : words.composing(composition.percent)}
+    {composition.status === 'waiting'
+      ? withDetails(words.waiting, composition.problem ?? '')
+      : words.composing(composition.percent)}
   </p>
 {:else if composition.status === 'failed'}
   <p data-testid="composition">{withDetails(words.composeFailed, composition.problem ?? '')}</p>

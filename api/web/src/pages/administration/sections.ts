@@ -6,6 +6,7 @@ import { invitationsText, usersText } from '../../features/accounts/en-portal';
 import { trendsText } from '../../features/analytics/en-portal';
 import { auditText } from '../../features/audit/en-portal';
 import { brandingText } from '../../features/branding/en-portal';
+import { jobsText } from '../../features/jobs/en-portal';
 import { keysText } from '../../features/keys/en-portal';
 import { outboxText } from '../../features/mail/en-portal';
 import { allMeetingsText } from '../../features/meetings/en-portal';
@@ -63,6 +64,7 @@ export const SECTIONS = {
     load: () => import('../../features/privacy/Retention.svelte'),
   },
   outbox: { title: outboxText.title, icon: 'mail', load: () => import('../../features/mail/Outbox.svelte') },
+  jobs: { title: jobsText.title, icon: 'again', load: () => import('../../features/jobs/Jobs.svelte') },
   integrations: {
     title: integrationsText.title,
     icon: 'tools',

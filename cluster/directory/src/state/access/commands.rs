@@ -7,9 +7,9 @@ use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
-    LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand, ProfileCommand,
-    QuestionCommand, QuotaCommand, RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand, WebhookCommand,
-    WhiteboardCommand,
+    JobCommand, LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand,
+    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand,
+    WebhookCommand, WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -177,6 +177,13 @@ impl Command {
             ) => changes_access(NONE),
             Self::Integration(IntegrationCommand::Link { .. }) => changes_access(&[Right::Host, Right::AdmitGuests]),
             Self::Integration(IntegrationCommand::SetOrigins { .. }) => keeps_access(NONE),
+            Self::Job(
+                JobCommand::Add(_)
+                | JobCommand::Remove(_)
+                | JobCommand::Postpone { .. }
+                | JobCommand::Bar { .. }
+                | JobCommand::Retry { .. },
+            ) => keeps_access(NONE),
             Self::LiveKit(command) => match command {
                 LiveKitCommand::ChangeClient { change: ClientChange::Update { permissions: Some(_), .. }, .. } => {
                     keeps_access(HOST)

@@ -3,6 +3,7 @@
 
 mod changes;
 mod eviction;
+pub(crate) mod jobs;
 mod layouts;
 mod queries;
 mod quota;

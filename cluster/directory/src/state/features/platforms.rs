@@ -115,6 +115,8 @@ pub enum PlatformCommand {
         meeting: MeetingId,
         kind: CallbackKind,
         retry_at: Option<Timestamp>,
+        /// Why the attempt failed. Needs cluster version 6.
+        problem: Option<String>,
     },
     /// Gives the room of a meeting to a course, unless it belongs to one.
     ClaimRoom {
@@ -145,7 +147,7 @@ enum_layout!(PlatformCommand {
     4 since 5: StoreDocument { meeting, document, object, quota },
     5 since 5: FailDocument { meeting, document, error },
     6 since 5: DeleteDocument { meeting, document },
-    7 since 5: RecordCallback { meeting, kind, retry_at },
+    7 since 5: RecordCallback { meeting, kind, retry_at; since 6 problem },
     8 since 6: ClaimRoom { meeting, context },
 });
 
@@ -203,7 +205,9 @@ impl FeatureCommand for PlatformCommand {
             }
             Self::FailDocument { meeting, document, error } => state.fail_document(*meeting, *document, error)?,
             Self::DeleteDocument { meeting, document } => state.delete_document(*meeting, *document),
-            Self::RecordCallback { meeting, kind, retry_at } => state.record_callback(*meeting, *kind, *retry_at),
+            Self::RecordCallback { meeting, kind, retry_at, problem } => {
+                state.record_callback(*meeting, *kind, *retry_at, problem.as_deref());
+            }
             Self::ClaimRoom { meeting, context } => state.claim_room(*meeting, context),
         }
         Ok(Applied::Done)

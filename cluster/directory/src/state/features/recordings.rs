@@ -15,6 +15,7 @@ pub(crate) mod content;
 mod erasure;
 mod index;
 mod invariant;
+pub(crate) mod jobs;
 mod joining;
 mod layouts;
 mod missing;
@@ -461,6 +462,7 @@ impl State {
         let recording = Arc::new(Recording { revision: self.revision, ..recording });
         let old = self.recordings.insert((recording.meeting, recording.id), Arc::clone(&recording));
         self.index.change_recording(old.as_deref(), Some(&recording));
+        self.review_recording_jobs(old.as_deref(), Some(&recording));
         self.notify_of_recording(old.as_deref(), Some(&recording));
         if old.as_ref().is_none_or(|old| old.status != recording.status) {
             self.review_platform_recording(recording.meeting);
@@ -482,6 +484,7 @@ impl State {
         self.delete_captions_in(recording);
         let old = self.recordings.remove(&(meeting, id));
         self.index.change_recording(old.as_deref(), None);
+        self.review_recording_jobs(old.as_deref(), None);
         self.notify_of_recording(old.as_deref(), None);
         self.review_platform_recording(meeting);
         self.emit_once(EventKind::RecordingsChanged { meeting });

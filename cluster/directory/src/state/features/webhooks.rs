@@ -8,6 +8,7 @@
 
 mod attempts;
 mod events;
+pub(crate) mod jobs;
 mod queue;
 mod records;
 pub(crate) mod rejection;

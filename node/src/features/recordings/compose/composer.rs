@@ -30,7 +30,7 @@ use super::whiteboard::{PICTURES, Pictures};
 use crate::features::recordings::{Recorder, Task};
 use crate::ffmpeg::layout::{Canvas, FRAME_RATE};
 use crate::ffmpeg::texts::{Text, chapters, subtitles};
-use crate::ffmpeg::{Ffmpeg, ScratchFolder, throttle, with_lowest_priority};
+use crate::ffmpeg::{Ffmpeg, Pace, ScratchFolder, with_lowest_priority};
 use crate::storage::check_room;
 
 const SOUND: &str = "sound.m4a";
@@ -84,6 +84,7 @@ pub(super) struct Composer<'r> {
     recording: Recording,
     index: RecordingIndex,
     folder: &'r Path,
+    pace: &'r Pace,
     reported_at: Instant,
 }
 
@@ -94,8 +95,9 @@ impl<'r> Composer<'r> {
         recording: Recording,
         index: RecordingIndex,
         scratch: &'r ScratchFolder,
+        pace: &'r Pace,
     ) -> Self {
-        Self { recorder, task, recording, index, folder: &scratch.0, reported_at: Instant::now() }
+        Self { recorder, task, recording, index, folder: &scratch.0, pace, reported_at: Instant::now() }
     }
 
     /// Returns the file with the video.
@@ -225,7 +227,7 @@ impl<'r> Composer<'r> {
             if error.kind() == ErrorKind::NotFound { ComposeError::NoFfmpeg(self.recorder.node) } else { error.into() }
         })?;
         if let Some(free_bytes) = crate::memory::free_bytes() {
-            ffmpeg.limit_memory(free_bytes);
+            ffmpeg.limit_memory(free_bytes / self.pace.runs().max(1));
         }
         Ok(ffmpeg)
     }
@@ -261,7 +263,7 @@ impl<'r> Composer<'r> {
             biased;
             finished = finished => finished,
             error = failed => Err(error),
-            () = throttle(process) => Ok(()),
+            () = self.pace.throttle(process) => Ok(()),
         }
     }
 

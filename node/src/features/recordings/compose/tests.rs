@@ -13,9 +13,8 @@ use ogg::PacketReader;
 use plenary_api::ports::storage::Storage;
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::temporal::Temporal;
-use plenary_directory::directory::Directory;
 use plenary_directory::model::{RecordedPart, Source, StorageQuota};
-use plenary_directory::state::RecordingPatch;
+use plenary_directory::state::{JobCommand, RecordingPatch};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartWriter, TrackInfo, thumbnail};
 use tokio::time::timeout;
@@ -249,16 +248,70 @@ async fn a_recording_becomes_one_video() {
     world.change(RecordingCommand::Delete { meeting: MEETING, recording: RECORDING }).await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn hosts_read_that_ffmpeg_is_missing_and_can_try_again() {
-    let sent = Sent { participant: 1, source: Source::Microphone, film: Vec::new(), times: 0..14_000 };
-    let world = World::with_recording(&["Ada"], &WITH_GAP, &[sent]).await;
-    let failed = world.compose("no-such-program").await;
-    let Composition::Failed(problem) = &failed else { panic!("{failed:?}") };
-    assert!(problem.contains("apt-get install ffmpeg"), "{problem}");
+impl World {
+    /// A short recording of speech that has just ended.
+    async fn with_speech() -> Self {
+        let sent = Sent { participant: 1, source: Source::Microphone, film: Vec::new(), times: 0..1_000 };
+        Self::with_recording(&["Ada"], &[0..500, 500..1_000], &[sent]).await
+    }
 
+    /// Waits until the composite has returned to its queue. Returns the cause, and whether the node is barred.
+    async fn until_postponed(&self) -> (String, bool) {
+        let job = Job::of_recording(Queue::Composites, &self.recorded());
+        let has_failed = |_: &Recording| self.directory.read_local().job(job).is_some_and(|one| one.failures > 0);
+        self.until("an attempt has failed", has_failed).await;
+        let (state, recording) = (self.directory.read_local(), self.recorded());
+        assert_eq!((recording.composition, recording.recorder), (Composition::Waiting, None));
+        let cause = state.job_problem(job, state.now()).expect("a cause").to_owned();
+        (cause, state.bars(Queue::Composites, state.now()).count() == 1)
+    }
+
+    async fn retry_all(&self) {
+        self.run(Command::Job(JobCommand::Retry { queue: None, tenant: None })).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hosts_read_that_ffmpeg_is_missing_and_get_the_video_once_it_is_installed() {
+    let world = World::with_speech().await;
+    let test = async {
+        let (cause, is_barred) = world.until_postponed().await;
+        assert!(cause.contains("apt-get install ffmpeg") && is_barred, "{cause}");
+    };
+    world.run_during(Settings { ffmpeg: "no-such-program", ..world.settings() }, test).await;
+    world.retry_all().await;
+    let composed = world.compose("ffmpeg").await;
+    assert!(matches!(composed, Composition::Ready(_)), "{composed:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_outage_of_the_storage_only_delays_the_composite() {
+    let world = World::with_speech().await;
+    let settings = Settings { composes: false, ..world.settings() };
+    world.run_during(settings, world.until("it is joined", |one| one.is_joined)).await;
+    world.storage.set_offline(world.directory.read_local().objects().map(|(_, _, object)| object.id));
     let patch = RecordingPatch { composes: Some(true), ..RecordingPatch::default() };
     world.change(RecordingCommand::Update { meeting: MEETING, recording: RECORDING, patch }).await;
+    let test = async {
+        assert_eq!(world.until_postponed().await, ("no node that has it responds".to_owned(), false));
+    };
+    world.run_during(world.settings(), test).await;
+    world.storage.set_offline([]);
+    let composed = world.compose("ffmpeg").await;
+    assert!(matches!(composed, Composition::Ready(_)), "{composed:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failure_on_a_healthy_node_is_final_until_it_is_retried_in_the_archive() {
+    let world = World::with_speech().await;
+    let failed = world.compose("false").await;
+    assert!(matches!(&failed, Composition::Failed(cause) if cause.contains("ffmpeg has failed")), "{failed:?}");
+    world.run_during(world.settings(), world.until("it is joined", |one| one.is_joined)).await;
+    world.run(Command::EndMeeting { meeting: MEETING }).await;
+    let archives = Archives::new(Arc::clone(&world.directory) as _, Arc::clone(&world.storage) as _);
+    archives.archive(MEETING, crate::clock::now()).await.expect("it is stored");
+    assert!(world.directory.read_local().archive(MEETING).is_some());
+    world.retry_all().await;
     let composed = world.compose("ffmpeg").await;
     assert!(matches!(composed, Composition::Ready(_)), "{composed:?}");
 }

@@ -2,8 +2,11 @@
 //! is sent, so the queue holds no personal data.
 
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{MeetingId, RecordingStatus, Timestamp};
-use crate::state::State;
+use crate::model::{MeetingId, RecordingStatus, TenantId, Timestamp};
+use crate::state::jobs::{Declaration, shortened_cause};
+use crate::state::{Backlog, State};
+
+pub(crate) const QUEUE: Declaration = Declaration { count: Some(count), retry, ..Declaration::RECORDED };
 
 /// What a callback reports. The numbers are stored as keys, and order the callbacks of a meeting.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,10 +25,14 @@ pub struct Callback {
     pub attempts: u32,
     /// `None` while the recording is being processed.
     pub due_at: Option<Timestamp>,
+    /// When it first became due. Cluster version 5 does not store this.
+    pub queued_at: Option<Timestamp>,
+    /// Why the last attempt failed. Cluster version 5 does not store this.
+    pub problem: Option<String>,
 }
 
 enum_layout!(CallbackKind { 0 since 5: Ended, 1 since 5: Analytics, 2 since 5: RecordingReady });
-struct_layout!(Callback { kind, url, attempts, due_at });
+struct_layout!(Callback { kind, url, attempts, due_at } since 6 { queued_at, problem });
 
 impl State {
     #[must_use]
@@ -40,7 +47,9 @@ impl State {
 
     pub(super) fn queue_callbacks(&mut self, meeting: MeetingId, wanted: &[(CallbackKind, String)]) {
         for (kind, url) in wanted.iter().cloned() {
-            self.callbacks.insert((meeting, kind as u32), Callback { kind, url, attempts: 0, due_at: Some(self.now) });
+            let (due_at, queued_at) = (Some(self.now), self.records_jobs().then_some(self.now));
+            let callback = Callback { kind, url, attempts: 0, due_at, queued_at, problem: None };
+            self.callbacks.insert((meeting, kind as u32), callback);
         }
     }
 
@@ -52,24 +61,48 @@ impl State {
             None => self.callbacks.remove(&key),
             Some(status) => {
                 let due_at = (status == RecordingStatus::Ready).then_some(self.now);
-                self.callbacks.insert(key, Callback { due_at, ..callback })
+                let queued_at = due_at.filter(|_| self.records_jobs());
+                self.callbacks.insert(key, Callback { due_at, queued_at, ..callback })
             }
         };
     }
 
-    pub(super) fn record_callback(&mut self, meeting: MeetingId, kind: CallbackKind, retry_at: Option<Timestamp>) {
+    pub(super) fn record_callback(
+        &mut self,
+        meeting: MeetingId,
+        kind: CallbackKind,
+        retry_at: Option<Timestamp>,
+        problem: Option<&str>,
+    ) {
         let key = (meeting, kind as u32);
         if let Some(old) = self.callbacks.remove(&key).filter(|_| retry_at.is_some()) {
-            self.callbacks
-                .insert(key, Callback { attempts: old.attempts + 1, due_at: old.due_at.and(retry_at), ..old });
+            let (attempts, due_at) = (old.attempts + 1, old.due_at.and(retry_at));
+            self.callbacks.insert(key, Callback { attempts, due_at, problem: problem.map(shortened_cause), ..old });
         }
     }
 
     /// Makes the callbacks due that a wrong clock has put into the future.
     pub(crate) fn correct_callbacks(&mut self, to: Timestamp) {
-        let late = self.callbacks.iter().filter(|(_, one)| one.due_at > Some(to));
+        self.hasten_callbacks(to, None);
+    }
+
+    /// Makes a tenant's callbacks due at `to` at the latest.
+    fn hasten_callbacks(&mut self, to: Timestamp, tenant: Option<&TenantId>) {
+        let late = self.callbacks.iter().filter(|(key, one)| one.due_at > Some(to) && self.is_in_tenant(key.0, tenant));
         for (key, callback) in late.map(|(key, one)| (*key, one.clone())).collect::<Vec<_>>() {
-            self.callbacks.insert(key, Callback { due_at: Some(to), ..callback });
+            let queued_at = callback.queued_at.map(|at| at.min(to));
+            self.callbacks.insert(key, Callback { due_at: Some(to), queued_at, ..callback });
         }
     }
+}
+
+fn count(state: &State, tenant: Option<&TenantId>, backlog: &mut Backlog) {
+    for (_, one) in state.callbacks().filter(|(id, one)| one.due_at.is_some() && state.is_in_tenant(*id, tenant)) {
+        let problem = (one.attempts > 0).then(|| one.problem.as_deref().unwrap_or_default());
+        backlog.add(one.queued_at.or(one.due_at), problem);
+    }
+}
+
+fn retry(state: &mut State, tenant: Option<&TenantId>) {
+    state.hasten_callbacks(state.now, tenant);
 }

@@ -67,7 +67,7 @@ fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
 fn has_work(state: &State, meeting: MeetingId, now: Timestamp) -> bool {
     let is_unfinished = |one: &Recording| {
         let is_incomplete = state.missing_parts(one).any(|(_, part)| !state.is_lost(one, part));
-        one.needs_processing() || one.needs_joining() || one.needs_composition() || is_incomplete
+        one.needs_processing() || one.needs_joining() || state.is_resident_for_composite(one) || is_incomplete
     };
     state.has_expired_recording(meeting, now) || state.recordings(meeting).any(is_unfinished)
 }

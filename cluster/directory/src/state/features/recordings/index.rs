@@ -1,6 +1,6 @@
 //! Indexes recordings by their pending work.
 
-use crate::model::{Completeness, Recording, RecordingStatus};
+use crate::model::{Completeness, Composition, Recording, RecordingStatus};
 use crate::state::content::Coverage;
 use crate::state::index::Index;
 
@@ -16,6 +16,8 @@ impl Index {
             self.running_recordings.remove(&(old.meeting, old.id));
             self.recordings_to_process.remove(&(old.id, old.meeting));
             self.recordings_to_compose.remove(&(old.id, old.meeting));
+            self.assigned_composites.remove(&(old.id, old.meeting));
+            self.failed_composites.remove(&(old.id, old.meeting));
             self.recordings_to_join.remove(&(old.id, old.meeting));
             self.incomplete_recordings.remove(&(old.id, old.meeting));
             expiry(old).iter().for_each(|entry| self.expiring_recordings.remove(entry));
@@ -32,6 +34,15 @@ impl Index {
         }
         if new.needs_composition() {
             self.recordings_to_compose.insert((new.id, new.meeting));
+        }
+        if new.needs_composition() && new.recorder.is_some() {
+            self.assigned_composites.insert((new.id, new.meeting));
+        }
+        if matches!(new.composition, Composition::Failed(_))
+            && new.status == RecordingStatus::Ready
+            && !new.needs_processing()
+        {
+            self.failed_composites.insert((new.id, new.meeting));
         }
         if new.needs_joining() {
             self.recordings_to_join.insert((new.id, new.meeting));

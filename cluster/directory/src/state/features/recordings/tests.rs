@@ -1,5 +1,6 @@
 //! Recordings and consent.
 
+mod jobs;
 mod joining;
 mod missing;
 mod spool;

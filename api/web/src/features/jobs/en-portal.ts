@@ -1,0 +1,24 @@
+// English texts for the queues of background jobs.
+import { translated } from '../../text/translation';
+
+export const jobsText = translated('jobs', {
+  title: 'Background jobs',
+  intro: 'Work that follows meetings. Jobs are tried again automatically when a node or a service fails.',
+  allTenants: 'This includes all organisations on this server.',
+  queue: 'Queue',
+  waiting: 'Waiting',
+  retrying: 'Retrying',
+  failed: 'Failed',
+  oldest: 'Waiting since',
+  queues: {
+    composites: 'Combined videos',
+    joining: 'Joining of recordings',
+    archives: 'Archives',
+    callbacks: 'Callbacks to learning platforms',
+    webhooks: 'Webhook events',
+    mail: 'Emails',
+  },
+  barred: (node: string, problem: string) => `Node ${node} takes no jobs for now: ${problem}`,
+  retryAll: 'Retry all',
+  retried: 'The jobs are being tried again.',
+});
