@@ -160,7 +160,8 @@ impl Archives {
     /// number of concurrent requests pass.
     async fn restore_one(&self, archive: &ArchiveObject, requested: Option<Need>) -> Result<(), ProposeError> {
         let (meeting, size) = (archive.meeting, archive.object.size);
-        let _permit = timeout(deadline(size), self.cache.permit(size)).await.map_err(|_| UNREADABLE)?;
+        let turn = async { (self.cache.turn(archive).await, self.cache.permit(size).await) };
+        let _turn = timeout(deadline(size), turn).await.map_err(|_| UNREADABLE)?;
         if !self.directory.read_local().has_archive(meeting, archive.sealed) {
             return Ok(());
         }

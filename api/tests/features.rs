@@ -12,6 +12,7 @@ mod causes;
 mod chat;
 mod codes;
 mod deserted;
+mod dormant;
 mod embedding;
 mod encryption;
 mod files;

@@ -2,6 +2,7 @@
 
 mod composites;
 mod cpu_limit;
+mod meetings;
 mod packs;
 mod pollers;
 mod refused_joins;

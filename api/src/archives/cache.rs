@@ -1,13 +1,13 @@
 //! A bounded cache of decoded archives. A page of the web client sends a dozen requests about the same meeting.
 
-use std::collections::VecDeque;
-use std::sync::Arc;
+use std::collections::{HashMap, VecDeque};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use plenary_directory::model::ObjectId;
 use plenary_directory::state::{ArchiveObject, Content};
-use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
+use tokio::sync::{OnceCell, OwnedMutexGuard, Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
 /// The total size in bytes of the archives that are cached, and of those that are being loaded. Decoded content takes
@@ -42,11 +42,18 @@ pub(super) struct Cache {
     loads: Semaphore,
     /// Large archives are loaded one at a time, and don't delay the others.
     large_loads: Semaphore,
+    /// The archives that are being restored.
+    restores: Mutex<HashMap<ObjectId, Weak<tokio::sync::Mutex<()>>>>,
 }
 
 impl Default for Cache {
     fn default() -> Self {
-        Self { entries: Mutex::default(), loads: Semaphore::new(BYTES as usize), large_loads: Semaphore::new(1) }
+        Self {
+            entries: Mutex::default(),
+            loads: Semaphore::new(BYTES as usize),
+            large_loads: Semaphore::new(1),
+            restores: Mutex::default(),
+        }
     }
 }
 
@@ -55,6 +62,19 @@ fn weight(size: u64) -> u32 {
 }
 
 impl Cache {
+    /// Waits until nobody else on this node restores an archive. A class that returns all at once then sends it through
+    /// the log once for each node, and not once for each person.
+    pub(super) async fn turn(&self, archive: &ArchiveObject) -> OwnedMutexGuard<()> {
+        let lock = {
+            let mut restores = self.restores.lock();
+            restores.retain(|_, lock| lock.strong_count() > 0);
+            let lock = restores.get(&archive.object.id).and_then(Weak::upgrade).unwrap_or_default();
+            restores.insert(archive.object.id, Arc::downgrade(&lock));
+            lock
+        };
+        lock.lock_owned().await
+    }
+
     /// Waits until there is room for the bytes of an archive.
     pub(super) async fn permit(&self, size: u64) -> SemaphorePermit<'_> {
         let (loads, permits) =

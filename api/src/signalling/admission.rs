@@ -271,6 +271,10 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
     }
     let permit = grant.audience.then(|| app.feature::<Audience>().reserve(grant.meeting, address)).transpose();
     let permit = permit.map_err(|_| too_many_viewers())?;
+    if grant.audience {
+        // A viewer proposes nothing that would restore a dormant meeting, and workers serve only resident ones.
+        app.archives.restore_for(grant.meeting, Need::Nothing).await.map_err(|fault| propose_error(&fault))?;
+    }
     // Subscribe before opening the session, so that no update is missed.
     let subscription = app.hub.subscribe(grant.meeting, Interest::Session(grant.participant));
     let Grant { meeting, participant, audience, .. } = grant;

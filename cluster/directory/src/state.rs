@@ -107,6 +107,7 @@ pub use features::livekit::{
 pub use features::mail::MAILS_CAP;
 pub use features::mail::rejection::MailRejection;
 pub use features::meetings::deserted::DesertedMeetings;
+pub use features::meetings::dormancy::DORMANT_AFTER;
 pub use features::meetings::invitations::Invitee;
 pub use features::meetings::schedule::ScheduleCommand;
 pub use features::meetings::settings::{MeetingPatch, NewMeeting, OptionalField};
@@ -396,7 +397,7 @@ macro_rules! for_each_table {
             232 since 5: embedding_origins: Table<TenantId, Vec<String>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.
             240 since 4: rehearsals: Table<MeetingId, Timestamp> => kept,
-            /// The live meetings without people or without a host.
+            /// The live meetings without people or without a host. A row is deleted when its meeting ends.
             241 since 5: vacancies: Table<MeetingId, crate::state::features::meetings::vacancies::Vacancy> => kept,
             242 since 5: platform_meetings: Table<MeetingId, Arc<crate::state::PlatformMeeting>> => deleted_by(delete_platform_meeting),
             /// The rows of `platform_meetings`, by room.
@@ -414,6 +415,8 @@ macro_rules! for_each_table {
             140 since 6: jobs: Table<crate::state::jobs::JobKey, crate::state::JobRecord> => kept,
             /// The nodes that are or recently were barred, by the number of the queue.
             141 since 6: bars: Table<(u32, NodeId), crate::state::Bar> => kept,
+            /// The time of the upgrade to cluster version 6, by its log index; see [`State::over_since`]. The last row counts.
+            150 since 6: retention_starts: Table<u64, Timestamp> => kept,
         }
     };
 }

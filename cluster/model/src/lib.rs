@@ -64,7 +64,7 @@ pub use integrations::{LtiRegistration, Platform};
 pub use livekit::{AgentJob, Dispatch, LiveKitClient, LiveKitKey, LiveKitRoom};
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{
-    ChatHistory, Features, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
+    ChatHistory, Features, Idle, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
     RecordingAccess, RecordingConfig, Recurrence, Room,
 };
 pub use name_source::NameSource;

@@ -273,6 +273,15 @@ pub enum RecordingAccess {
     Tracks,
 }
 
+/// Marks a meeting that nobody uses any more, although nobody has ended it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Idle {
+    /// When it was deserted, or last used after that. Like the time of an end, it is never set back.
+    pub since: Timestamp,
+    /// Whether it has been unused for long enough to be archived.
+    pub is_dormant: bool,
+}
+
 /// A meeting with its title, times and settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Meeting {
@@ -337,6 +346,8 @@ pub struct Meeting {
     pub recording_access: RecordingAccess,
     /// How often hosts have revoked the invitation link that bypasses the password. Nodes derive the link from it.
     pub revoked_links: u32,
+    /// Set in a deserted single meeting, and in a series that has run out.
+    pub idle: Option<Idle>,
 }
 
 impl Meeting {
@@ -353,9 +364,21 @@ impl Meeting {
             MeetingStatus::Ended => self.ended_at,
             MeetingStatus::Scheduled if self.meeting_type == MeetingType::Recurring => None,
             // If the planned time was moved into the past, the retention period starts at the time of that change.
-            MeetingStatus::Scheduled => Some(self.end_time.or(self.start_time)?.max(self.updated_at)),
+            MeetingStatus::Scheduled => Some(self.planned_end()?.max(self.updated_at)),
             MeetingStatus::Live | MeetingStatus::Paused => None,
         }
+    }
+
+    /// The planned end time, or the planned start time if there is none.
+    #[must_use]
+    pub fn planned_end(&self) -> Option<Timestamp> {
+        self.end_time.or(self.start_time)
+    }
+
+    /// See [`Idle::is_dormant`].
+    #[must_use]
+    pub fn is_dormant(&self) -> bool {
+        self.idle.is_some_and(|idle| idle.is_dormant)
     }
 
     /// Whether this is a single, scheduled meeting that can still get a recurrence rule.
@@ -421,7 +444,8 @@ impl Meeting {
 pub struct Room {
     pub id: RoomId,
     pub meeting: MeetingId,
-    /// A node that is assigned by hash while the meeting is live. It has no duties, and says nothing about sessions.
+    /// A node that is assigned by hash while the meeting is live and not dormant. It has no duties, and says nothing about
+    /// sessions.
     pub home: Option<NodeId>,
     /// The epoch of the home assignment. It increases with each assignment, and identifies a past occurrence.
     pub home_epoch: u64,

@@ -1,17 +1,22 @@
-//! Clears the meetings that everybody has left. Only the leader does this.
+//! Clears the meetings that everybody has left, and later marks them as dormant. Only the leader does this.
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::{TryStreamExt, stream};
 use plenary_api::features::meetings::deserted::Desertions;
 use plenary_directory::clock::Clock;
-use plenary_directory::directory::Directory;
+use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::Author;
+use plenary_directory::state::Command;
 use tokio_util::sync::CancellationToken;
 
 use crate::ticks;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The number of commands that are proposed concurrently. Classes end together.
+const CONCURRENCY: usize = 16;
 
 /// Runs until cancelled.
 pub(crate) async fn run(directory: Arc<dyn Directory>, clock: Clock, cancelled: CancellationToken) {
@@ -32,14 +37,20 @@ async fn clear_due(directory: &dyn Directory, clock: &Clock, mut desertions: Des
     // Recurrence rules can be slow to evaluate.
     let found = tokio::task::spawn_blocking(move || (desertions.due(&state, now), desertions));
     let (commands, desertions) = found.await.unwrap_or_default();
-    for command in commands {
-        let meeting = command.meeting();
-        let tenant = meeting.and_then(|id| Some(directory.read_local().meeting(id)?.tenant.clone()));
-        let author = tenant.map(|tenant| Arc::new(Author::automatic(tenant)));
-        if let Err(error) = directory.propose_for(author, meeting, command).await {
-            tracing::debug!(%error, "could not clear a deserted meeting; trying again");
-            break;
-        }
+    let commands = stream::iter(commands.into_iter().map(Ok));
+    if let Err(error) = commands.try_for_each_concurrent(CONCURRENCY, |command| propose(directory, command)).await {
+        tracing::debug!(%error, "could not clear a deserted meeting; trying again");
     }
     desertions
+}
+
+async fn propose(directory: &dyn Directory, command: Command) -> Result<(), ProposeError> {
+    let meeting = command.meeting();
+    let tenant = meeting.and_then(|id| Some(directory.read_local().meeting(id)?.tenant.clone()));
+    let author = tenant.map(|tenant| Arc::new(Author::automatic(tenant)));
+    match directory.propose_for(author, meeting, command).await {
+        // Somebody has come back, which does not concern the other meetings.
+        Ok(_) | Err(ProposeError::Rejected(_)) => Ok(()),
+        Err(error) => Err(error),
+    }
 }

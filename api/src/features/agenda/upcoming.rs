@@ -15,7 +15,7 @@ use super::listing::{DEFAULT_LIMIT, Position, part_in};
 use super::view::{AgendaEntry, AgendaMeeting, AgendaStatus, LiveMeeting};
 use crate::app::App;
 use crate::auth::{Action, User};
-use crate::http::access::check_permission;
+use crate::http::access::{check_permission, meetings_of};
 use crate::http::caller::Caller;
 use crate::http::envelope::RequestContext;
 use crate::http::fields::Fields;
@@ -71,8 +71,9 @@ pub(super) async fn live(
 }
 
 fn live_meetings(state: &State, user: &User) -> Vec<LiveMeeting> {
-    let statuses = [MeetingStatus::Live, MeetingStatus::Paused];
-    let all = statuses.into_iter().flat_map(|status| state.meetings_in(&user.tenant, Some(status), None));
+    // The tenant's live meetings would include all that were ever deserted.
+    let all = meetings_of(state, user, None);
+    let all = all.filter(|one| matches!(one.status, MeetingStatus::Live | MeetingStatus::Paused));
     let hidden = state.hidden_meetings(&user.tenant, &user.id);
     let all = all.filter(|one| hidden.binary_search(&one.id).is_err());
     let view = |meeting: Cow<'_, Meeting>| {
@@ -81,14 +82,15 @@ fn live_meetings(state: &State, user: &User) -> Vec<LiveMeeting> {
         if part.is_outsider && meeting.recurrence.is_none() {
             return None;
         }
-        let may_view = check_permission(state, meeting.id, user, Action::ViewMeeting).is_ok();
+        let may_view = state.archive(meeting.id).is_some()
+            || check_permission(state, meeting.id, user, Action::ViewMeeting).is_ok();
         Some(LiveMeeting {
             meeting: AgendaMeeting::new(state, &meeting, part.is_host),
             started_at: meeting.started_at?,
             participant_count: may_view.then(|| state.connected_count(meeting.id)),
         })
     };
-    let mut live: Vec<LiveMeeting> = all.filter(|one| user.standing(state, one).belongs()).filter_map(view).collect();
+    let mut live: Vec<LiveMeeting> = all.filter_map(view).collect();
     live.sort_by_key(|one| Reverse(one.started_at));
     live.truncate(MAX_LIVE);
     live

@@ -1,32 +1,40 @@
-//! Finds the deserted meetings, and decides whether their occurrence ends.
+//! Finds the deserted meetings, and decides whether their occurrence ends or they become dormant.
 
 use std::collections::{BTreeSet, HashMap};
 
 use plenary_calendar::occurrences::{next_start, times};
-use plenary_directory::model::{Meeting, MeetingId, Timestamp};
+use plenary_directory::model::{Meeting, MeetingId, MeetingType, Timestamp};
 use plenary_directory::state::{
-    Command, DESERTED_MS, EXPECTED_MS, MeetingCursor, ScheduleCommand, State, VacancyCursor,
+    Command, DESERTED_MS, DORMANT_AFTER, EXPECTED_MS, MeetingCursor, ScheduleCommand, State, VacancyCursor,
 };
 
 /// Hosts come up to this many milliseconds early. An occurrence without a planned end gives way to the next one then.
 const CHANGEOVER_MS: i64 = 3_600_000;
 
+/// The maximum number of commands of one check.
+const DUE_MAX: usize = 1_000;
+
 /// The leader's deadlines of empty meetings. A deadline is computed again only when its meeting changes.
 #[derive(Debug, Default)]
 pub struct Desertions {
+    /// The rules depend on the cluster version.
+    version: u8,
     meetings: MeetingCursor,
     vacancies: VacancyCursor,
-    known: HashMap<MeetingId, Deadline>,
+    known: HashMap<MeetingId, (Timestamp, Step)>,
     deadlines: BTreeSet<(Timestamp, MeetingId)>,
 }
 
+/// What happens to a meeting at its deadline.
 #[derive(Debug, Clone, Copy)]
-struct Deadline {
-    at: Timestamp,
-    /// When the occurrence ends.
-    end: Option<Timestamp>,
-    /// Until when its people are expected, if nobody has come yet.
-    expected_until: Option<Timestamp>,
+enum Step {
+    Clear {
+        /// When the occurrence ends.
+        end: Option<Timestamp>,
+        /// Until when its people are expected, if nobody has come yet.
+        expected_until: Option<Timestamp>,
+    },
+    MarkDormant,
 }
 
 /// The times of a live meeting by its plan, in milliseconds.
@@ -40,34 +48,66 @@ struct Plan {
 }
 
 impl Desertions {
-    /// The commands that are due at `now`.
+    /// The commands that are due at `now`, each for another meeting.
     pub fn due(&mut self, state: &State, now: Timestamp) -> Vec<Command> {
+        if self.version != state.cluster_version() {
+            *self = Self { version: state.cluster_version(), ..Self::default() };
+        }
         let mut changed = self.meetings.advance(state);
         changed.extend(self.vacancies.advance(state));
         for id in changed {
-            self.schedule(state, id);
+            let dormancy = || Some((state.dormant_at(state.meeting(id)?)?, Step::MarkDormant));
+            self.schedule(id, clearing(state, id).or_else(dormancy));
         }
-        let clear = |&(_, meeting): &(Timestamp, MeetingId)| {
-            let Deadline { end, expected_until, .. } = self.known[&meeting];
-            let ends = end.is_some_and(|end| end <= now);
-            let waits = !ends && expected_until.is_some_and(|until| now < until) && would_lose_setup(state, meeting);
-            (!waits).then_some(Command::Schedule(ScheduleCommand::ClearDeserted { meeting, ends }))
-        };
-        self.deadlines.iter().take_while(|(at, _)| *at <= now).filter_map(clear).collect()
+        // The latest come first, so that no recording runs on behind the backlog of an upgrade.
+        let due: Vec<MeetingId> = self.deadlines.iter().take_while(|(at, _)| *at <= now).map(|(_, id)| *id).collect();
+        due.into_iter()
+            .rev()
+            .filter_map(|id| self.command(state, id, now))
+            .take(DUE_MAX)
+            .map(Command::Schedule)
+            .collect()
     }
 
-    fn schedule(&mut self, state: &State, id: MeetingId) {
-        if let Some(old) = self.known.remove(&id) {
-            self.deadlines.remove(&(old.at, id));
+    fn command(&mut self, state: &State, meeting: MeetingId, now: Timestamp) -> Option<ScheduleCommand> {
+        match self.known[&meeting].1 {
+            Step::Clear { end, expected_until } => {
+                let ends = end.is_some_and(|end| end <= now);
+                let waits =
+                    !ends && expected_until.is_some_and(|until| now < until) && would_lose_setup(state, meeting);
+                (!waits).then_some(ScheduleCommand::ClearDeserted { meeting, ends })
+            }
+            Step::MarkDormant if !state.trusts_time(now) => None,
+            Step::MarkDormant => {
+                if let Some(later) = planned_until(state.meeting(meeting)?, now) {
+                    self.schedule(meeting, Some((later, Step::MarkDormant)));
+                    return None;
+                }
+                state.is_unattended(meeting).then_some(ScheduleCommand::MarkDormant { meeting })
+            }
         }
-        if let Some(new) = deadline(state, id) {
-            self.known.insert(id, new);
-            self.deadlines.insert((new.at, id));
+    }
+
+    fn schedule(&mut self, id: MeetingId, deadline: Option<(Timestamp, Step)>) {
+        if let Some((at, _)) = self.known.remove(&id) {
+            self.deadlines.remove(&(at, id));
+        }
+        if let Some((at, step)) = deadline {
+            self.known.insert(id, (at, step));
+            self.deadlines.insert((at, id));
         }
     }
 }
 
-fn deadline(state: &State, id: MeetingId) -> Option<Deadline> {
+/// Until when the next or a recent planned occurrence keeps a series from becoming dormant.
+fn planned_until(meeting: &Meeting, now: Timestamp) -> Option<Timestamp> {
+    meeting.recurrence.as_ref()?;
+    let next = next_start(meeting, now.before(DORMANT_AFTER))?;
+    Some(Timestamp::from_millis(next.millis() + 1).after(DORMANT_AFTER))
+}
+
+/// When a deserted meeting is cleared, or its occurrence ends.
+fn clearing(state: &State, id: MeetingId) -> Option<(Timestamp, Step)> {
     let (deserted_at, is_cleared) = state.deserted_at(id)?;
     let (plan, is_unused, deserted_at) = (plan(state.meeting(id)?), !state.was_entered(id), deserted_at.millis());
     // People who have met long before the planned start are not waiting for it.
@@ -75,12 +115,12 @@ fn deadline(state: &State, id: MeetingId) -> Option<Deadline> {
     let clears_at = start.map_or(deserted_at, |start| deserted_at.max(start + DESERTED_MS));
     let expected_until = is_unused.then_some(clears_at + EXPECTED_MS);
     let end = plan.extra_until.zip(expected_until).map(|(next, expected)| next.min(expected)).or(plan.end);
-    let at = Timestamp::from_millis(if is_cleared { end? } else { clears_at });
-    Some(Deadline {
-        at,
-        end: end.map(Timestamp::from_millis),
-        expected_until: expected_until.map(Timestamp::from_millis),
-    })
+    // Without a planned end or a next occurrence, the content of a series would never leave memory or expire.
+    let must_end = state.meeting(id)?.meeting_type == MeetingType::Recurring && state.tracks_idle_meetings();
+    let latest_end = must_end.then(|| Timestamp::from_millis(clears_at).after(DORMANT_AFTER));
+    let end = end.map(Timestamp::from_millis).or(latest_end);
+    let at = if is_cleared { end? } else { Timestamp::from_millis(clears_at) };
+    Some((at, Step::Clear { end, expected_until: expected_until.map(Timestamp::from_millis) }))
 }
 
 /// Whether something runs that the first arrival could not restart, as it does a recording.

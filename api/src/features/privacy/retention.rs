@@ -55,11 +55,9 @@ pub(crate) async fn preview(
         }
         let (total_recordings, recordings) = expiring_recordings(&state, &tenant, recordings_kept, now);
         meetings.sort_unstable();
-        let listed = meetings
-            .iter()
-            .take(MAX_LISTED)
-            .filter_map(|id| state.listed_meeting(*id))
-            .map(|one| ExpiredMeeting { id: one.id, meeting_name: one.name.clone(), over_since: one.over_since() });
+        let listed = meetings.iter().take(MAX_LISTED).filter_map(|id| state.listed_meeting(*id)).map(|one| {
+            ExpiredMeeting { id: one.id, meeting_name: one.name.clone(), over_since: state.over_since(&one) }
+        });
         let data = RetentionPreview {
             configured_days: configured.map(in_days),
             days: kept.map(in_days),

@@ -26,11 +26,11 @@ pub(super) async fn admit(
     meeting: MeetingId,
     id: UserId,
 ) -> Result<(ParticipantId, String), Problem> {
-    let (request, user) = request_of(&app.directory().read_local(), access, meeting, id)?;
-    let joined = app
-        .archives
-        .about(meeting, Need::Nothing, IfUnreadable::Fail, request.join(app, meeting, Some(user)))
-        .await??;
+    let join = async {
+        let (request, user) = request_of(&app.directory().read_local(), access, meeting, id)?;
+        request.join(app, meeting, Some(user)).await
+    };
+    let joined = app.archives.about(meeting, Need::Nothing, IfUnreadable::Fail, join).await??;
     Ok((joined.grant.participant, joined.token))
 }
 

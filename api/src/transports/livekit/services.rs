@@ -169,7 +169,7 @@ impl Call {
 
 /// The meeting of a room, if it is running.
 fn running(state: &State, access: &Access, room: &str) -> Option<MeetingId> {
-    let meeting = state.meeting(state.meeting_of_room(&access.key.tenant, room)?)?;
+    let meeting = state.listed_meeting(state.meeting_of_room(&access.key.tenant, room)?)?;
     matches!(meeting.status, MeetingStatus::Live | MeetingStatus::Paused).then_some(meeting.id)
 }
 

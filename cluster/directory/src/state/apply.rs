@@ -49,6 +49,9 @@ impl State {
     /// key.
     fn execute_and_record(&mut self, proposal: &Proposal) -> Applied {
         let result = self.check_quotas(&proposal.command).and_then(|()| self.execute_for_author(proposal));
+        if result.is_ok() {
+            self.note_use(&proposal.command);
+        }
         let applied = result.unwrap_or_else(Applied::Rejected);
         if let (Some(author), false) = (&proposal.author, matches!(applied, Applied::Rejected(_))) {
             self.append_audit_entry(author, &proposal.command, &applied);

@@ -32,7 +32,6 @@ use uuid::Uuid;
 use super::content::declarations;
 use super::index::is_live;
 use super::invariant::ensure;
-use super::records::participants::is_present;
 use super::{Command, MemoryPressure, Rejection, State};
 use crate::format::struct_layout;
 use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, TenantId, Timestamp, UserId};
@@ -55,7 +54,7 @@ pub struct Archive {
     record: Vec<u8>,
     /// The first of the meeting's [`people`].
     people: Vec<u64>,
-    /// See [`Meeting::over_since`].
+    /// See [`State::over_since`].
     over_since: Option<Timestamp>,
     /// When the oldest file that was never sent was uploaded.
     pub(crate) unsent_since: Option<Timestamp>,
@@ -125,11 +124,12 @@ impl State {
         self.archive(meeting).is_some_and(|one| one.sealed == sealed) || self.segments.contains_key(&(meeting, sealed))
     }
 
-    /// Whether an erasure or removal has not reached an archive or segment, which must therefore be restored instead of
-    /// read.
+    /// Whether an erasure, a removal or a policy has not reached an archive or segment, which must therefore be restored
+    /// instead of read.
     #[must_use]
     pub fn is_outdated(&self, archive: &ArchiveObject) -> bool {
-        self.archive(archive.meeting).is_some_and(|whole| self.has_deferred_work(whole))
+        self.archive(archive.meeting)
+            .is_some_and(|whole| self.has_deferred_work(whole) || self.misses_policy(whole, archive.sealed))
             || self.erasures_since((archive.meeting, archive.sealed)).next().is_some()
     }
 
@@ -161,7 +161,7 @@ impl State {
         self.meetings.contains_key(&id) || self.archives.contains_key(&id)
     }
 
-    /// Whether a meeting can be archived at `now`: it is over, nobody waits for it, and no work on it is pending.
+    /// Whether a meeting can be archived at `now`: it is over or dormant, nobody waits for it, and no work is pending.
     #[must_use]
     pub fn can_archive(&self, meeting: &Meeting, now: Timestamp) -> bool {
         let id = meeting.id;
@@ -176,11 +176,10 @@ impl State {
             meeting.ended_at.is_some()
         };
         self.cluster_version() >= 3
-            && !is_live(meeting)
-            && (has_ended || is_abandoned())
+            && (meeting.is_dormant() || !is_live(meeting) && (has_ended || is_abandoned()))
+            && self.live_captions(id).is_none()
             && self.segments(id).next().is_none()
-            && !self.participants(id).any(|one| is_present(one) || one.wait.is_some())
-            && self.audience_nodes(id).next().is_none()
+            && self.is_unattended(id)
             && !declarations().any(|kind| (kind.archiving.has_work)(self, id, now))
     }
 
@@ -214,7 +213,9 @@ impl State {
 
     /// The archived meetings that were over before `time`, with the time since when, in no particular order.
     pub(crate) fn archives_over_before(&self, time: Timestamp) -> impl Iterator<Item = (Timestamp, MeetingId)> {
-        let over = self.archives.iter().filter_map(|(id, archive)| Some((archive.over_since?, *id)));
+        // Cluster version 5 stores no time for a meeting that had none planned.
+        let since = |archive: &Archive| archive.over_since.or_else(|| self.over_since(&archive.meeting()));
+        let over = self.archives.iter().filter_map(move |(id, archive)| Some((since(archive)?, *id)));
         over.filter(move |(since, _)| *since < time)
     }
 

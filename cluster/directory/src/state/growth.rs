@@ -25,7 +25,7 @@ impl State {
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "most commands add no content")]
-    fn growth_by<'c>(&self, command: &'c Command) -> Option<Growth<'c>> {
+    pub(crate) fn growth_by<'c>(&self, command: &'c Command) -> Option<Growth<'c>> {
         let (meeting, adds) = match command {
             Command::CreateMeeting(new) => return Some(Growth::Meeting(new)),
             Command::SendMessage { meeting, .. }

@@ -28,6 +28,7 @@ use super::features::placement::Reservations;
 use super::features::webhooks::{StoredDeliveries, WebhookEvent};
 use super::features::whiteboards::WhiteboardSize;
 use super::objects::{ContentOf, StorageUse};
+use super::records::meetings::needs_home;
 use super::records::participants::is_visible;
 use super::tables::{Merge, Set, Table};
 use crate::model::{
@@ -285,7 +286,7 @@ impl State {
         }
     }
 
-    /// Inserts or replaces a room. `live` is whether its meeting is live.
+    /// Inserts or replaces a room. `live` is whether its meeting is live and not dormant.
     pub(crate) fn put_room(&mut self, room: Room, live: bool) {
         if let Some(old) = self.rooms.get(&room.id) {
             self.index.homes.remove(&(old.home, old.id));
@@ -352,7 +353,7 @@ impl State {
         index.reservations = self.rebuilt_reservations();
         index.forgotten = self.forgotten.iter().map(|(subject, at)| (*at, *subject)).collect();
         for room in self.rooms.values() {
-            let live = self.meetings.get(&room.meeting).is_some_and(|meeting| is_live(meeting));
+            let live = self.meetings.get(&room.meeting).is_some_and(|meeting| needs_home(meeting));
             index.add_room(room, live);
         }
         index

@@ -32,8 +32,13 @@ impl State {
         for node in old {
             self.apply_offline(Command::RemoveNode { node, while_up: true })?;
         }
+        let tracked_idle_meetings = self.tracks_idle_meetings();
         // The leader would raise the version anyway, but the mark must be there before the node first sweeps its bucket.
         self.apply_offline(Command::SetClusterVersion { version: self.supported_version() })?;
+        if !tracked_idle_meetings && self.tracks_idle_meetings() {
+            // The upgrade takes place now, not at the time of the backup.
+            self.start_idle_times(at);
+        }
         if self.cluster_version() >= 3 {
             self.apply_offline(Command::Object(ObjectCommand::MarkRestored { at }))?;
         }

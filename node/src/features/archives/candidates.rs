@@ -17,7 +17,7 @@ pub(super) struct Candidates {
     cursor: MeetingCursor,
     /// The rules depend on the cluster version.
     version: u8,
-    /// The meetings that had work at the last search, or that have ended and wait for something, such as a recording.
+    /// The meetings that had work at the last search, or that are ended or dormant and wait for something.
     watched: BTreeSet<MeetingId>,
     /// Where the sweep continues.
     next: Option<MeetingId>,
@@ -39,7 +39,7 @@ impl Candidates {
             let Some(meeting) = state.meeting(*id) else { return false };
             let has_work = has_work(state, meeting, now);
             found.extend(has_work.then_some(*id));
-            has_work || meeting.status == MeetingStatus::Ended
+            has_work || meeting.status == MeetingStatus::Ended || meeting.is_dormant()
         });
         found.extend(state.meetings_to_pack().take(PACKED_AT_ONCE));
         found

@@ -12,9 +12,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::time_jump::next_pass;
 
-/// How often series are checked. The retention period is in days, so a delay of minutes does not matter.
-const CHECK_INTERVAL: Duration = Duration::from_mins(10);
-
 /// The maximum number of series per pass. Each returns to memory for a short time, so a backlog must not be done at
 /// once.
 const BATCH_SIZE: usize = 100;
@@ -26,8 +23,8 @@ pub(crate) async fn run(
     kept: Option<Duration>,
     cancelled: CancellationToken,
 ) {
-    let mut checks = tokio::time::interval(CHECK_INTERVAL);
-    while cancelled.run_until_cancelled(next_pass(&mut checks, &*directory, &clock)).await.is_some() {
+    let mut last = None;
+    while cancelled.run_until_cancelled(next_pass(&mut last, &*directory, &clock)).await.is_some() {
         let (status, now) = (directory.status(), clock.now());
         if status.leader == Some(status.node) && directory.read_local().trusts_time(now) {
             cancelled.run_until_cancelled(expire(&*directory, now, kept)).await;

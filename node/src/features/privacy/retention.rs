@@ -12,9 +12,6 @@ use tokio_util::sync::CancellationToken;
 
 use super::time_jump::next_pass;
 
-/// How often meetings are checked. The retention period is in days, so a delay of minutes does not matter.
-const CHECK_INTERVAL: Duration = Duration::from_mins(10);
-
 /// The maximum number of meetings deleted per pass, so that a large backlog does not delay users' commands. Backlogs
 /// arise on the first pass, and after the retention period is shortened.
 const BATCH_SIZE: usize = 200;
@@ -27,8 +24,8 @@ pub(crate) async fn run(
     retention: Option<Duration>,
     cancelled: CancellationToken,
 ) {
-    let mut checks = tokio::time::interval(CHECK_INTERVAL);
-    while cancelled.run_until_cancelled(next_pass(&mut checks, &*directory, &clock)).await.is_some() {
+    let mut last = None;
+    while cancelled.run_until_cancelled(next_pass(&mut last, &*directory, &clock)).await.is_some() {
         let status = directory.status();
         if status.leader == Some(status.node) {
             cancelled.run_until_cancelled(delete_old_recordings(&*directory, &clock)).await;
@@ -46,7 +43,8 @@ async fn delete_expired(directory: &dyn Directory, clock: &Clock, retention: Opt
     let Some(shortest) = state.shortest_retention(|days| days.meeting_days, retention) else { return };
     let find = move || {
         let old = state.expired_meetings(now, shortest).map(|meeting| meeting.id);
-        old.filter(|meeting| is_expired(&state, *meeting, now)).take(BATCH_SIZE).collect()
+        // Somebody who waits in a deserted meeting keeps it, and must not hold up the others.
+        old.filter(|id| is_expired(&state, *id, now) && can_delete(&state, *id)).take(BATCH_SIZE).collect()
     };
     // The search fails only when the process is about to end.
     let due: Vec<MeetingId> = spawn_blocking(find).await.unwrap_or_default();
@@ -60,11 +58,15 @@ async fn delete_expired(directory: &dyn Directory, clock: &Clock, retention: Opt
             continue;
         }
         let author = state.retention_author(meeting).map(Arc::new);
-        match directory.propose_for(author, Some(meeting), Command::DeleteMeeting { meeting }).await {
+        match directory.propose_for(author, Some(meeting), state.deletion_of(meeting)).await {
             Ok(_) => tracing::info!(%meeting, "retention has deleted a meeting"),
             Err(error) => tracing::debug!(%meeting, %error, "could not delete an expired meeting; trying again later"),
         }
     }
+}
+
+fn can_delete(state: &State, meeting: MeetingId) -> bool {
+    state.meeting(meeting).is_none_or(|one| one.idle.is_none()) || state.is_unattended(meeting)
 }
 
 /// Deletes the recordings that are older than their tenant's policy allows.

@@ -7,12 +7,14 @@ use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::Timestamp;
 use plenary_directory::state::State;
-use tokio::time::Interval;
 use tokio_util::sync::CancellationToken;
 
 use crate::ticks;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The time between two passes of retention in milliseconds. Its periods are days, so minutes do not matter.
+const PASS_INTERVAL_MS: u64 = 10 * 60_000;
 
 /// A jump is logged at this check. By then, the leader has confirmed one that other clocks agree with.
 const LOGGED_AT_CHECK: u64 = 3;
@@ -42,11 +44,16 @@ pub(crate) async fn log(directory: Arc<dyn Directory>, clock: Clock, cancelled: 
     }
 }
 
-/// Waits for the next pass of retention. A pass that is due during a jump takes place when the jump ends.
-pub(super) async fn next_pass(passes: &mut Interval, directory: &dyn Directory, clock: &Clock) {
-    passes.tick().await;
-    while !directory.read_local().trusts_time(clock.now()) {
+/// Waits for the next pass of retention after the `last` one, by the cluster's clock. A pass that is due during a jump
+/// takes place when the jump ends.
+pub(super) async fn next_pass(last: &mut Option<Timestamp>, directory: &dyn Directory, clock: &Clock) {
+    loop {
+        let now = clock.now();
+        let is_due = last.is_none_or(|last| now.millis().abs_diff(last.millis()) >= PASS_INTERVAL_MS);
+        if is_due && directory.read_local().trusts_time(now) {
+            *last = Some(now);
+            return;
+        }
         ticks::next(CHECK_INTERVAL).await;
-        passes.reset();
     }
 }

@@ -43,9 +43,10 @@ pub(super) async fn move_participant(
     }
     let state = app.directory().read_local();
     let not_live = || Problem::new(Code::Conflict, "the destination's meeting has not started: start it first");
-    let meeting = running(&state, access, &destination_room).and_then(|id| state.meeting(id)).ok_or_else(not_live)?;
+    let meeting =
+        running(&state, access, &destination_room).and_then(|id| state.listed_meeting(id)).ok_or_else(not_live)?;
     let token = token::sign(moved.claims, &access.key, app.services.clock.now());
-    let notice = LiveKitNotice::Move { token, room: view::room(&state, meeting).encode_to_vec().into() };
+    let notice = LiveKitNotice::Move { token, room: view::room(&state, &meeting).encode_to_vec().into() };
     notify(call, record.meeting, Some(record.id), notice);
     let unreachable = |_| Failure::unavailable("the participant's client is not reachable: try again");
     timeout(STEP_TIME, call.until_gone(&record)).await.map_err(unreachable)?;

@@ -28,8 +28,8 @@ pub(super) async fn create(call: &Call, request: CreateRoomRequest) -> Result<Ro
     rooms::check_metadata(&settings.metadata, &BTreeMap::new())?;
     let meeting = rooms::open(&call.app, &call.access, &name, &settings).await?;
     let state = call.app.directory().read_local();
-    let record = running(&state, &call.access, &name).and_then(|id| state.meeting(id));
-    for command in record.map(|record| rooms::updates(&state, record, &settings)).unwrap_or_default() {
+    let record = running(&state, &call.access, &name).and_then(|id| state.listed_meeting(id));
+    for command in record.map(|record| rooms::updates(&state, &record, &settings)).unwrap_or_default() {
         call.access.propose(&call.app, meeting, command).await?;
     }
     describe(call, meeting)
@@ -47,8 +47,8 @@ pub(super) async fn list(call: &Call, request: ListRoomsRequest) -> Result<ListR
         }
     };
     let meetings =
-        ids.into_iter().filter_map(|id| state.meeting(id)).filter(|one| one.tenant == call.access.key.tenant);
-    Ok(ListRoomsResponse { rooms: meetings.map(|meeting| view::room(&state, meeting)).collect() })
+        ids.into_iter().filter_map(|id| state.listed_meeting(id)).filter(|one| one.tenant == call.access.key.tenant);
+    Ok(ListRoomsResponse { rooms: meetings.map(|meeting| view::room(&state, &meeting)).collect() })
 }
 
 /// Ends the meeting. Its chat, recordings and attendance stay, as those of any other meeting.

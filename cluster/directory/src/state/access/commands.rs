@@ -269,6 +269,7 @@ impl Command {
                 ScheduleCommand::End { .. }
                 | ScheduleCommand::EndAbandoned { .. }
                 | ScheduleCommand::ClearDeserted { .. } => changes_access(NONE),
+                ScheduleCommand::MarkDormant { .. } | ScheduleCommand::DeleteDeserted { .. } => keeps_access(NONE),
             },
             Self::Share(command) => match command {
                 ShareCommand::Share { audience: ShareAudience::Anyone, .. } => {

@@ -125,7 +125,7 @@ impl State {
             sealed: self.revision,
             record,
             people,
-            over_since: meeting.over_since(),
+            over_since: self.over_since(&meeting),
             unsent_since: None,
             oldest_expirable: self.oldest_expirable(&meeting),
             participants: u32::try_from(self.participants(id).count()).unwrap_or(u32::MAX),
@@ -162,6 +162,7 @@ impl State {
         self.remove_archive(id);
         self.add_content(content);
         self.do_deferred_work(id, &due);
+        self.review_restored(id);
         Ok(())
     }
 
@@ -195,6 +196,7 @@ impl State {
         self.delete_recordings(id);
         // It also said who is blocked, so from now on a host decides.
         self.put_meeting(Meeting { require_host_approval: meeting.require_host_approval || had_blocked, ..meeting });
+        self.review_restored(id);
         Ok(())
     }
 
@@ -205,7 +207,7 @@ impl State {
     }
 
     /// Deletes the archive and the files of a meeting, and makes its record resident.
-    fn drop_archive(&mut self, id: MeetingId) -> Result<(), Rejection> {
+    pub(crate) fn drop_archive(&mut self, id: MeetingId) -> Result<(), Rejection> {
         let archive = self.archive(id).ok_or(Rejection::MeetingNotFound)?;
         let (meeting, due) = (archive.meeting(), self.deferred_work(archive));
         if self.recordings(id).any(|recording| recording.is_held) {

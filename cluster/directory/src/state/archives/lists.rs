@@ -140,13 +140,15 @@ impl State {
 
     /// The lists that an archive is in.
     pub(super) fn lists_of(&self, id: MeetingId, archive: &Archive) -> BTreeSet<u32> {
-        let Meeting { tenant, creator, invited, status, recurrence, meeting_type, .. } = archive.meeting();
+        let Meeting { tenant, creator, invited, status, recurrence, meeting_type, idle, .. } = archive.meeting();
         let named = invited.iter().map(String::as_str).chain([creator.as_str()]);
         let mut lists: BTreeSet<u32> = named.map(|name| list_of_name(&tenant, name)).collect();
         lists.extend(self.archived_people(id, archive).map(list_of_entry));
         lists.insert(list_of_status(&tenant, status));
-        lists.extend((status == MeetingStatus::Scheduled && recurrence.is_some()).then_some(SERIES));
-        let is_series = status == MeetingStatus::Scheduled && meeting_type == MeetingType::Recurring;
+        // A dormant series has run out, and belongs in one archive.
+        let is_planned = status == MeetingStatus::Scheduled && idle.is_none();
+        lists.extend((is_planned && recurrence.is_some()).then_some(SERIES));
+        let is_series = is_planned && meeting_type == MeetingType::Recurring;
         lists.extend(is_series.then_some(WHOLE_SERIES));
         lists.extend(archive.unsent_since.map(|_| UNSENT_FILES));
         // Only the archive says which objects are files.

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 use super::Archive;
 use super::people::{Found, entry_of_address, entry_of_user};
 use crate::model::{Meeting, MeetingType, Participant, ParticipantStatus, Recording, RecordingStatus, UserId};
+use crate::state::index::is_live;
+use crate::state::records::presence::NOT_YET;
 use crate::state::{HeldOccurrence, Periods, State, Stay};
 
 /// The maximum size of a bitmap in bytes, so that it fits into one row.
@@ -124,7 +126,9 @@ impl State {
                 .get(&(id, number))
                 .is_some_and(|bits| has_bit(bits, own) || has_bit(bits, by_address))
         };
-        let all = (0..).zip(self.held_occurrences(id)).filter(|(number, _)| follows_all || visited(*number));
+        let held = self.held_occurrences(id);
+        let is_current = is_live(meeting) && visited(u32::try_from(held.len()).unwrap_or(u32::MAX));
+        let all = (0..).zip(held).filter(|(number, _)| follows_all || visited(*number));
         let occurrences: Vec<HeldOccurrence> = all.map(|(_, held)| held).collect();
         let witnessed =
             |one: &Recording| self.archived_witnesses.get(&(id, one.id)).is_some_and(|bits| has_bit(bits, own));
@@ -134,7 +138,9 @@ impl State {
                 .recordings(id)
                 .filter(|one| sees_all || !self.is_withheld(one, meeting) && witnessed(one))
                 .collect(),
-            is_outsider: !follows_all && occurrences.last().is_none_or(|last| Some(last.ended_at) != meeting.ended_at),
+            is_outsider: !follows_all
+                && !is_current
+                && occurrences.last().is_none_or(|last| Some(last.ended_at) != meeting.ended_at),
             occurrences,
         }
     }
@@ -144,7 +150,11 @@ impl State {
         // Cluster version 3 goes by the type alone.
         let was_reopened = self.cluster_version() >= 4 && meeting.has_several_occurrences();
         let (id, is_series) = (meeting.id, was_reopened || meeting.meeting_type == MeetingType::Recurring);
-        let occurrences = if is_series { self.held_occurrences(id) } else { Vec::new() };
+        let mut occurrences = if is_series { self.held_occurrences(id) } else { Vec::new() };
+        // A dormant meeting's last occurrence has not ended.
+        if let Some(started_at) = meeting.started_at.filter(|_| is_series && is_live(meeting)) {
+            occurrences.push(HeldOccurrence { started_at, ended_at: NOT_YET, people: 0, attended_ms: 0 });
+        }
         let recordings: Vec<&Recording> = self.recordings(id).collect();
         if occurrences.is_empty() && recordings.is_empty() {
             return;

@@ -60,7 +60,7 @@ impl State {
     #[must_use]
     pub fn uses_segments(&self, meeting: &Meeting) -> bool {
         let is_series = meeting.meeting_type == MeetingType::Recurring && meeting.status != MeetingStatus::Ended;
-        is_series && self.cluster_version() >= 4
+        is_series && !meeting.is_dormant() && self.cluster_version() >= 4
     }
 
     /// The segments of a series, oldest first, each with the log index at which it was sealed.

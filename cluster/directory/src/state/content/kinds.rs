@@ -88,12 +88,12 @@ impl SegmentKind {
 // No occurrence's expiry deletes these rows, and no erasure finds them unless a feature asks for it.
 other_tables! {
     // The meeting itself, its people and its settings. They move into its archive, and go when it is deleted.
-    archived: meetings, participants, shared, breakouts, occurrences, later_invitations;
+    archived: meetings, participants, shared, breakouts, occurrences, later_invitations, vacancies;
     // These go when it is deleted too, but stay in memory while it is archived.
     resident: rooms, mails, reminded, waiting_room_messages, objects, recording_shares, watch_links, platform_meetings,
         callbacks, archives, archived_people, archived_witnesses, archived_visitors, archived_occurrences,
         restored_chunks, segments, segment_chunks, segment_erasures, pack_gaps;
     // These go when the occurrence ends.
-    live: audiences, streams, livekit_rooms, announced_sessions, awaited_tracks, rehearsals, vacancies, room_settings,
+    live: audiences, streams, livekit_rooms, announced_sessions, awaited_tracks, rehearsals, room_settings,
         documents, node_choices;
 }

@@ -1,6 +1,7 @@
 //! Commands that create, change, start, pause, end and delete meetings.
 
 pub(crate) mod deserted;
+pub(crate) mod dormancy;
 pub(crate) mod invitations;
 mod layouts;
 pub(crate) mod schedule;
@@ -13,6 +14,7 @@ pub(crate) mod tests;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use dormancy::changes_schedule;
 use settings::patched;
 
 use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, Timestamp};
@@ -20,6 +22,7 @@ use crate::state::content::declarations;
 use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
+use crate::state::records::meetings::needs_home;
 use crate::state::{
     Applied, EventContent, EventKind, MeetingPatch, NewMeeting, RecordingRejection, Rejection, State, WebhookEvent,
 };
@@ -37,7 +40,7 @@ impl State {
         self.meetings.changes(&old.meetings).map(|(id, ..)| *id).chain(archived).collect()
     }
 
-    /// The number of live meetings.
+    /// The number of live meetings, without the dormant ones.
     #[must_use]
     pub fn live_meetings(&self) -> usize {
         self.index.homes.len()
@@ -95,6 +98,7 @@ impl State {
             chat_history: new.chat_history,
             recording_access: new.recording_access,
             revoked_links: 0,
+            idle: None,
         }
     }
 
@@ -160,13 +164,13 @@ impl State {
     }
 
     pub(crate) fn delete_meeting(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+        if self.listed_meeting(id).is_some_and(|meeting| is_live(&meeting)) {
+            return Err(Rejection::MeetingLive);
+        }
         if self.archives.contains_key(&id) {
             return self.delete_archived_meeting(id);
         }
         let meeting = self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?;
-        if is_live(meeting) {
-            return Err(Rejection::MeetingLive);
-        }
         if self.recordings(id).any(|recording| recording.is_held) {
             return Err(RecordingRejection::Held.into());
         }
@@ -273,9 +277,15 @@ impl State {
         let (id, tenant, status) = (meeting.id, meeting.tenant.clone(), meeting.status);
         let old = self.meetings.get(&id).map(|old| &**old);
         let event = WebhookEvent::of_meeting(old.map(|old| old.status), status);
+        // Only `set_idle` changes this, because the room's home depends on it.
+        meeting.idle = old.and_then(|old| old.idle);
+        let is_used_again = old.is_some_and(|old| old.idle.is_some() && changes_schedule(old, &meeting));
         self.index.references.change_meeting(old, Some(&meeting));
         let meeting = Arc::new(meeting);
         self.meetings.insert(id, Arc::clone(&meeting));
+        if is_used_again {
+            self.restart_idle_time(id);
+        }
         self.emit(EventKind::MeetingChanged { meeting: id, tenant, status: Some(status) });
         self.notify(event, id, &EventContent::Meeting(meeting));
     }
@@ -308,8 +318,8 @@ impl State {
         for room in self.rooms.values() {
             let id = room.id;
             let meeting = self.meetings.get(&room.meeting).ok_or_else(|| format!("{id} belongs to a meeting"))?;
-            let home = if is_live(meeting) { self.is_valid_home(room.home) } else { room.home.is_none() };
-            ensure(home, || format!("{id} has a home if and only if its meeting is live and a node is up"))?;
+            let home = if needs_home(meeting) { self.is_valid_home(room.home) } else { room.home.is_none() };
+            ensure(home, || format!("{id} has a home if and only if its meeting needs one and a node is up"))?;
         }
         Ok(())
     }

@@ -268,13 +268,16 @@ impl State {
     pub(crate) fn set_cluster_version(&mut self, version: u8) -> Applied {
         let tracked_vacancies = self.cluster_version() >= 5;
         let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
-        let stored_links = self.stores_links();
+        let (stored_links, tracked_idle_meetings) = (self.stores_links(), self.tracks_idle_meetings());
         self.cluster_version = self.cluster_version.max(version);
         if self.stores_links() && !stored_links {
             self.recover_links();
         }
         if !tracked_vacancies {
             self.note_empty_meetings();
+        }
+        if !tracked_idle_meetings && self.tracks_idle_meetings() {
+            self.start_idle_times(self.now);
         }
         if !recorded_appointments && self.records_appointments() {
             self.begin_appointments();

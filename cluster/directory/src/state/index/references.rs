@@ -1,5 +1,4 @@
-//! Indexes meetings and participant records by the people that they refer to, by tenant, and by the time when the
-//! meeting ended.
+//! Indexes meetings and participant records by the people that they refer to, by tenant and by status.
 //!
 //! Names are hashed, so every entry takes 40 bytes. Hashes can collide, so callers must check the names in the records
 //! that they find.
@@ -13,9 +12,7 @@ use std::mem::discriminant;
 use imbl::OrdSet;
 use uuid::Uuid;
 
-use crate::model::{
-    Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, TenantId, Timestamp, UserId, is_same_address,
-};
+use crate::model::{Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, TenantId, UserId, is_same_address};
 use crate::state::State;
 use crate::state::archives::lists::list_of_status;
 use crate::state::archives::people::list_of_name;
@@ -39,9 +36,6 @@ enum Term<'a> {
     Status(MeetingStatus),
 }
 
-/// The marker used instead of a [`Term`] hash in the entries that index ended meetings by time.
-const OVER: u64 = 0;
-
 /// The secondary index. The same records always produce the same index.
 #[derive(Debug, Clone, PartialEq, Default)]
 pub(crate) struct References(OrdSet<Entry>);
@@ -58,7 +52,7 @@ impl Term<'_> {
             }
             Self::Status(status) => discriminant(&status).hash(&mut hasher),
         }
-        hasher.finish().max(OVER + 1)
+        hasher.finish()
     }
 }
 
@@ -77,18 +71,8 @@ fn entry(hash: u64, meeting: MeetingId, participant: Uuid) -> Entry {
     [hash, a, b, c, d]
 }
 
-/// The entry of a meeting that ended at `since`.
-fn over_entry(since: Timestamp, meeting: MeetingId) -> Entry {
-    let [high, low] = halves(meeting.uuid());
-    // Inverts the sign bit, so that negative numbers come first.
-    [OVER, since.millis().cast_unsigned() ^ (1 << 63), high, low, 0]
-}
-
-/// The entries for a meeting's status and end time.
-fn entries_of_status(meeting: &Meeting) -> impl Iterator<Item = Entry> + use<> {
-    let status = Term::Status(meeting.status).hash(&meeting.tenant);
-    let over = meeting.over_since().map(|since| over_entry(since, meeting.id));
-    std::iter::once(entry(status, meeting.id, Uuid::nil())).chain(over)
+fn entry_of_status(meeting: &Meeting) -> Entry {
+    entry(Term::Status(meeting.status).hash(&meeting.tenant), meeting.id, Uuid::nil())
 }
 
 /// The entries for a meeting's creator and invitees.
@@ -116,7 +100,7 @@ impl References {
 
     /// Updates the index entries of a meeting.
     pub(crate) fn change_meeting(&mut self, old: Option<&Meeting>, new: Option<&Meeting>) {
-        self.change(old.into_iter().flat_map(entries_of_status), new.into_iter().flat_map(entries_of_status));
+        self.change(old.into_iter().map(entry_of_status), new.into_iter().map(entry_of_status));
         let is_same = old.zip(new).is_some_and(|(old, new)| old.creator == new.creator && old.invited == new.invited);
         if !is_same {
             self.change(old.into_iter().flat_map(entries_of_people), new.into_iter().flat_map(entries_of_people));
@@ -206,7 +190,7 @@ impl State {
 
     /// All entries in order.
     fn reference_entries(&self) -> Vec<Entry> {
-        let meetings = self.meetings.values().flat_map(|one| entries_of_status(one).chain(entries_of_people(one)));
+        let meetings = self.meetings.values().flat_map(|one| entries_of_people(one).chain([entry_of_status(one)]));
         let mut entries: Vec<Entry> = meetings.collect();
         for one in self.participants.values() {
             if let Some(meeting) = self.meetings.get(&one.meeting) {
@@ -269,19 +253,6 @@ impl State {
         }
         let (ids, tenant) = (NewestFirst(found.into_iter().map(Iterator::peekable).collect()), tenant.clone());
         ids.filter_map(|id| self.listed_meeting(id)).filter(move |meeting| meeting.tenant == tenant)
-    }
-
-    /// The meetings of all tenants that ended before `time`, earliest first; see [`Meeting::over_since`].
-    pub fn over_before(&self, time: Timestamp) -> impl Iterator<Item = Cow<'_, Meeting>> {
-        let end = over_entry(time, MeetingId::from_uuid(Uuid::nil()));
-        let resident = self.index.references.0.range([OVER, 0, 0, 0, 0]..end).filter_map(|[_, _, high, low, _]| {
-            let id = meeting_id(*high, *low);
-            Some((self.meeting(id)?.over_since()?, id))
-        });
-        // Archives are scanned, which takes milliseconds. An index would take 80 bytes of memory for each of them.
-        let mut over: Vec<(Timestamp, MeetingId)> = resident.chain(self.archives_over_before(time)).collect();
-        over.sort_unstable();
-        over.into_iter().filter_map(|(_, id)| self.listed_meeting(id))
     }
 
     /// The participant record of a user in a meeting.

@@ -1,9 +1,17 @@
 //! Lookups of meetings and their rooms.
 
-use crate::model::{Breakouts, Meeting, MeetingId, MeetingStatus, PersonalRoom, Room, RoomId, TenantId, UserId};
+use std::sync::Arc;
+
+use crate::model::{
+    Breakouts, Idle, Meeting, MeetingId, MeetingStatus, MeetingType, PersonalRoom, Room, RoomId, TenantId, Timestamp,
+    UserId,
+};
 use crate::state::features::meetings::vacancies::Vacancy;
 use crate::state::index::is_live;
 use crate::state::{Rejection, State};
+
+/// The first cluster version with idle meetings.
+const IDLE_SINCE_VERSION: u8 = 6;
 
 impl State {
     /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
@@ -71,11 +79,46 @@ impl State {
         self.cluster_version() >= 4 && self.meeting(meeting).is_some_and(|record| self.is_personal(record))
     }
 
+    /// Whether meetings that nobody ends become dormant and expire.
+    #[must_use]
+    pub fn tracks_idle_meetings(&self) -> bool {
+        self.cluster_version() >= IDLE_SINCE_VERSION
+    }
+
+    /// The time from which retention counts: when a meeting ended, or else when it was last used or planned to be. `None`
+    /// for a meeting that is in use, and for a series that can start again.
+    #[must_use]
+    pub fn over_since(&self, meeting: &Meeting) -> Option<Timestamp> {
+        if meeting.meeting_type == MeetingType::Recurring || !self.tracks_idle_meetings() {
+            return meeting.over_since();
+        }
+        match meeting.status {
+            MeetingStatus::Live | MeetingStatus::Paused => Some(meeting.idle?.since).max(meeting.planned_end()),
+            MeetingStatus::Scheduled | MeetingStatus::Ended => meeting.over_since().or_else(|| {
+                // It has no planned time, and never started.
+                let upgrade = self.retention_starts.iter().next_back().filter(|(index, _)| meeting.revision < **index);
+                Some(meeting.updated_at).max(upgrade.map(|(_, at)| *at))
+            }),
+        }
+    }
+
+    /// Changes nothing that clients see, so the revision stays and there is no event.
+    pub(crate) fn set_idle(&mut self, id: MeetingId, idle: Option<Idle>) {
+        let Some(old) = self.meeting(id).filter(|one| one.idle != idle) else { return };
+        let (had_home, meeting) = (needs_home(old), Meeting { idle, ..old.clone() });
+        if needs_home(&meeting) != had_home {
+            let home = if had_home { None } else { self.home_for(meeting.room) };
+            self.put_room(Room { id: meeting.room, meeting: id, home, home_epoch: self.revision }, !had_home);
+        }
+        self.meetings.insert(id, Arc::new(meeting));
+    }
+
     /// Starts or restarts the time after which the meeting is deserted, if it is empty.
     pub(crate) fn note_if_empty(&mut self, meeting: MeetingId) {
         let now = Some(self.now);
         if self.visible(meeting).next().is_none() {
             self.change_vacancy(meeting, |one| (one.empty_since, one.is_cleared) = (now, false));
+            self.set_idle(meeting, None);
         }
     }
 
@@ -95,4 +138,9 @@ impl State {
             self.vacancies.insert(meeting, new);
         }
     }
+}
+
+/// Whether a meeting's room has a home. A dormant one has none, so that its archive does not depend on the nodes.
+pub(crate) fn needs_home(meeting: &Meeting) -> bool {
+    is_live(meeting) && !meeting.is_dormant()
 }

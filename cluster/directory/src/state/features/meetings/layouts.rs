@@ -2,13 +2,14 @@
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ChatHistory, Features, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
+    ChatHistory, Features, Idle, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
     RecordingAccess, RecordingConfig, Recurrence, Room,
 };
 
 struct_layout!(Room { id, meeting, home, home_epoch });
 enum_layout!(MeetingType { 0: Instant, 1: Scheduled, 2: Recurring });
 enum_layout!(MeetingStatus { 0: Scheduled, 1: Live, 2: Ended, 3: Paused });
+struct_layout!(Idle { since, is_dormant });
 struct_layout!(MovedOccurrence { from, to });
 struct_layout!(Recurrence { rule, timezone, except, also } since 2 { moved });
 struct_layout!(Features {
@@ -82,4 +83,4 @@ struct_layout!(Meeting {
     chat_history,
     recording_access,
     revoked_links,
-});
+} since 6 { idle });

@@ -25,6 +25,10 @@ pub enum ScheduleCommand {
     /// Stops what runs in a deserted meeting. The leader decides whether the occurrence `ends`, because that takes time
     /// zone rules.
     ClearDeserted { meeting: MeetingId, ends: bool },
+    /// Lets an unused meeting be archived. The leader decides whether a series has run out.
+    MarkDormant { meeting: MeetingId },
+    /// Deletes a deserted meeting for retention, unless it was used after `since`. This also works while it is archived.
+    DeleteDeserted { meeting: MeetingId, since: Timestamp },
 }
 
 enum_layout!(ScheduleCommand {
@@ -33,6 +37,8 @@ enum_layout!(ScheduleCommand {
     2 since 4: EndAbandoned { meeting },
     3 since 4: Reopen { meeting },
     4 since 5: ClearDeserted { meeting, ends },
+    5 since 6: MarkDormant { meeting },
+    6 since 6: DeleteDeserted { meeting, since },
 });
 
 impl ScheduleCommand {
@@ -41,6 +47,8 @@ impl ScheduleCommand {
         | Self::End { meeting }
         | Self::EndAbandoned { meeting }
         | Self::ClearDeserted { meeting, .. }
+        | Self::MarkDormant { meeting }
+        | Self::DeleteDeserted { meeting, .. }
         | Self::Reopen { meeting }) = self;
         *meeting
     }
@@ -48,14 +56,15 @@ impl ScheduleCommand {
 
 impl FeatureCommand for ScheduleCommand {
     fn meeting(&self) -> Option<MeetingId> {
-        Some(self.meeting_id())
+        (!matches!(self, Self::DeleteDeserted { .. })).then(|| self.meeting_id())
     }
 
     fn properties(&self) -> Properties<'_> {
         match self {
             Self::Start { meeting } => Properties::audited_in("meeting.start", *meeting),
             Self::End { meeting } => Properties::audited_in("meeting.end", *meeting).frees_space(),
-            Self::EndAbandoned { .. } => Properties::default().frees_space(),
+            Self::EndAbandoned { .. } | Self::MarkDormant { .. } => Properties::default().frees_space(),
+            Self::DeleteDeserted { meeting, .. } => Properties::audited_in("meeting.delete", *meeting).frees_space(),
             Self::ClearDeserted { meeting, .. } => {
                 Properties::audited_in("meeting.end_deserted", *meeting).frees_space()
             }
@@ -65,8 +74,8 @@ impl FeatureCommand for ScheduleCommand {
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         let id = self.meeting_id();
-        let meeting = state.meeting(id).ok_or(Rejection::MeetingNotFound)?;
-        let (is_early, was_live) = (is_early(meeting, state.now), is_live(meeting));
+        let meeting = state.listed_meeting(id).ok_or(Rejection::MeetingNotFound)?;
+        let (is_early, was_live) = (is_early(&meeting, state.now), is_live(&meeting));
         let started_at = meeting.started_at;
         match self {
             Self::Start { .. } => {
@@ -87,7 +96,12 @@ impl FeatureCommand for ScheduleCommand {
                 Ok(Applied::Done)
             }
             Self::ClearDeserted { ends, .. } => state.clear_deserted(id, *ends),
-            Self::Reopen { .. } => state.reopen(meeting.clone()),
+            Self::MarkDormant { .. } => state.mark_dormant(id),
+            Self::DeleteDeserted { since, .. } => state.delete_deserted(id, *since),
+            Self::Reopen { .. } => {
+                let meeting = meeting.into_owned();
+                state.reopen(meeting)
+            }
         }
     }
 }
@@ -116,7 +130,7 @@ impl State {
             return Err(Rejection::MeetingEnded);
         }
         meeting.status = MeetingStatus::Scheduled;
-        // Retention never reaches a scheduled meeting without a time. Responses already show this one.
+        // Before cluster version 6, retention never reaches a meeting without a time. Responses already show this one.
         meeting.start_time = meeting.start_time.or_else(|| meeting.end_time.is_none().then_some(meeting.created_at));
         self.demote_guest_co_hosts(meeting.id);
         self.put_meeting(meeting.clone());

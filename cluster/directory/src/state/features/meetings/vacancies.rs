@@ -78,6 +78,9 @@ impl State {
         self.change_vacancy(meeting, |one| {
             (one.empty_since, one.is_cleared, one.unused_recording) = (None, false, None)
         });
+        if is_cleared {
+            self.set_idle(meeting, None);
+        }
         if let Some(recording) = unused_recording {
             self.restart_recording(meeting, recording);
         }
@@ -111,9 +114,8 @@ impl State {
     /// Ends a deserted occurrence, or else stops what runs in it and lets its admissions and consents lapse.
     pub(super) fn clear_deserted(&mut self, meeting: MeetingId, ends: bool) -> Result<Applied, Rejection> {
         // Somebody may have come back since the leader looked.
-        if self.deserted_at(meeting).is_none_or(|(at, is_cleared)| self.now < at || is_cleared && !ends) {
-            return Err(Rejection::RecordChanged);
-        }
+        let due = self.deserted_at(meeting).filter(|(at, is_cleared)| *at <= self.now && (ends || !is_cleared));
+        let (deserted_at, _) = due.ok_or(Rejection::RecordChanged)?;
         // A platform would not find a second recording of the same meeting.
         if ends || self.platform_recording(meeting).is_some() {
             return self.end_meeting(meeting);
@@ -138,6 +140,7 @@ impl State {
         self.apply_admission_rules(meeting);
         self.lapse_consents(meeting);
         self.change_vacancy(meeting, |one| (one.is_cleared, one.needs_host) = (true, false));
+        self.note_idle(meeting, deserted_at);
         Ok(Applied::Done)
     }
 
@@ -159,6 +162,8 @@ impl State {
     pub(super) fn check_vacancy(&self, meeting: &Meeting) -> Result<(), String> {
         let id = meeting.id;
         ensure(is_live(meeting) || !self.vacancies.contains_key(&id), || format!("{id} is vacant only while live"))?;
+        let is_cleared = self.deserted_at(id).is_some_and(|(_, is_cleared)| is_cleared);
+        ensure(meeting.idle.is_none() || is_cleared || !is_live(meeting), || format!("{id} is idle only if cleared"))?;
         let is_empty = self.cluster_version() >= 5 && is_live(meeting) && self.visible(id).next().is_none();
         ensure(is_empty == self.deserted_at(id).is_some(), || format!("{id} has a deadline if and only if it is empty"))
     }
