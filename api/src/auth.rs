@@ -67,7 +67,8 @@ pub use saml::{NameIdPolicy, SamlAttributes, SamlFailure, SamlMetadata, SamlProv
 pub(crate) use sign_in_flow::SignInFlow;
 pub use signing_secrets::SigningSecrets;
 pub use ticket::Ticket;
-pub(crate) use token::{AccountToken, DEFAULT_TENANT, Session, SessionToken, VerifiedToken, expiry};
+pub use token::DEFAULT_TENANT;
+pub(crate) use token::{AccountToken, Session, SessionToken, VerifiedToken, expiry};
 pub use token::{Grant, Owner, TokenError, TokenKeys, Tokens};
 pub(crate) use user::GUEST;
 pub use user::{ADMIN, User};

@@ -7,7 +7,7 @@ pub(crate) mod accounts;
 pub(crate) mod agenda;
 pub(crate) mod analytics;
 pub(crate) mod attendance;
-pub(crate) mod audit;
+pub mod audit;
 pub(crate) mod branding;
 pub(crate) mod breakouts;
 pub(crate) mod calendar_feeds;

@@ -5,6 +5,7 @@ mod administration;
 mod agenda;
 mod archives;
 mod attendance;
+mod audit;
 mod branding;
 mod breakouts;
 mod calendar_feeds;

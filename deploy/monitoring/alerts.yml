@@ -345,6 +345,14 @@ groups:
           summary: "{{ $labels.instance }} has lost parts of a recording."
           runbook: docs/operators/alerts.md#plenaryrecordinggaps
 
+      - alert: PlenaryAuditTrailFilling
+        expr: max by (job) (plenary_audit_resident_entries) > 100000
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster {{ $labels.job }} has {{ $value }} audit entries that are not archived, and drops entries at 200,000."
+          runbook: docs/operators/alerts.md#plenaryaudittrailfilling
+
       - alert: PlenaryBackupOld
         expr: time() - max by (job) (plenary_backup_last_success_timestamp_seconds > 0) > 36 * 3600
         labels: { severity: warning }

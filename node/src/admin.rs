@@ -94,7 +94,9 @@ pub enum Request {
     ReplaceKeys(Box<Order>),
     /// Adds a finished replacement to the audit trail. Returns `null`.
     RecordKeyReplacement,
-    /// Returns a list of audit trail entries.
+    /// Returns the archives of the audit trail that were given up.
+    AuditGaps,
+    /// Returns a list of audit trail entries. It can end early, and is empty only at the end of the trail.
     Audit {
         /// The sequence number of the first entry.
         from: u64,

@@ -1,5 +1,6 @@
 //! What a class leaves behind is neither lost nor piled up, and work after class harms no class.
 
+mod audit;
 mod composites;
 mod cpu_limit;
 mod meetings;

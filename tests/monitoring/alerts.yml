@@ -419,6 +419,15 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryRecordingGaps"}', value: 1 }] }
 
+  - name: PlenaryAuditTrailFilling
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_audit_resident_entries{job="plenary",instance="a"}', values: 9000x19 120000x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 22m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryAuditTrailFilling"}', value: 1 }] }
+
   - name: PlenaryMailUndelivered
     interval: 1m
     input_series:

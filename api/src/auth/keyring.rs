@@ -36,6 +36,9 @@ const ENTRY: usize = 8 + 1 + 32;
 /// The maximum number of cached keys.
 const CACHED_KEYS: usize = 4096;
 
+/// The number of seeds in a part, which then has about a megabyte.
+const PART_SEEDS: usize = if cfg!(test) { 20 } else { 25_000 };
+
 type Secret = [u8; 32];
 
 /// A tree node. Its secret yields the keys of all subjects whose ids share the first `depth` bits of its path.
@@ -109,13 +112,25 @@ impl Keyring {
 
     /// Serialises the seeds. After keys are deleted, the old keyring file must be overwritten, not just unlinked.
     pub fn to_bytes(&self) -> Vec<u8> {
-        let mut bytes = MAGIC.to_vec();
-        for (path, Seed { depth, secret }) in &*self.seeds.read() {
-            bytes.extend_from_slice(&path.to_be_bytes());
-            bytes.push(*depth);
-            bytes.extend_from_slice(secret);
-        }
-        bytes
+        serialise(self.seeds.read().iter())
+    }
+
+    /// Serialises some of the seeds, beginning at a path. Tens of thousands of erasures make a keyring too large for one
+    /// message.
+    pub fn part(&self, from: u64) -> Vec<u8> {
+        serialise(self.seeds.read().range(from..).take(PART_SEEDS))
+    }
+
+    /// The path at which the next part begins; `None` if no seed can follow. Seeds are split but never merged, so the
+    /// parts fit together even if keys are deleted in between.
+    pub fn end(&self) -> Option<u64> {
+        let (path, depth) = self.seeds.read().last_key_value().map(|(path, seed)| (*path, seed.depth))?;
+        (path | u64::MAX.checked_shr(u32::from(depth)).unwrap_or(0)).checked_add(1)
+    }
+
+    /// Adds the seeds of the next part.
+    pub fn append(&mut self, part: Self) {
+        self.seeds.get_mut().extend(part.seeds.into_inner());
     }
 
     /// Deletes the keys of subjects permanently. Returns whether any of them still existed.
@@ -168,6 +183,16 @@ impl Keyring {
         });
         RandomizedNonceKey::new(&AES_256_GCM, &secret).ok()
     }
+}
+
+fn serialise<'s>(seeds: impl Iterator<Item = (&'s u64, &'s Seed)>) -> Vec<u8> {
+    let mut bytes = MAGIC.to_vec();
+    for (path, Seed { depth, secret }) in seeds {
+        bytes.extend_from_slice(&path.to_be_bytes());
+        bytes.push(*depth);
+        bytes.extend_from_slice(secret);
+    }
+    bytes
 }
 
 /// The seed from which the key of a subject is derived.
@@ -231,6 +256,22 @@ mod tests {
         other.forget([BOB, ADA]);
         assert_eq!(one.to_bytes(), other.to_bytes());
         assert!(one.to_bytes().len() <= MAGIC.len() + 3 * 64 * ENTRY);
+    }
+
+    #[test]
+    fn a_copy_in_parts_is_complete_although_keys_are_deleted_meanwhile() {
+        let keys = Keyring::generate().unwrap();
+        keys.forget([ADA, EVE]);
+        let part = |from| Keyring::from_bytes(&keys.part(from)).unwrap();
+        let (mut copy, mut from) = (part(0), 0);
+        let meanwhile = [SubjectId::new(1), BOB, SubjectId::new(1 << 63)];
+        keys.forget(meanwhile);
+        while let Some(next) = copy.end().filter(|next| *next > from) {
+            copy.append(part(next));
+            from = next;
+        }
+        copy.forget(meanwhile);
+        assert_eq!(copy.to_bytes(), keys.to_bytes());
     }
 
     #[test]

@@ -36,7 +36,7 @@ pub(super) const ROOM_LIFETIME: Duration = Duration::from_mins(10);
 const LEEWAY_SECONDS: u64 = 5;
 
 /// The tenant of tokens that do not name one.
-pub(crate) const DEFAULT_TENANT: &str = "default";
+pub const DEFAULT_TENANT: &str = "default";
 
 /// The maximum token size. Longer tokens are rejected unparsed. This cluster's own tokens are under 2 KiB.
 const MAX_TOKEN_BYTES: usize = 8 * 1024;

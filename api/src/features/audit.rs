@@ -1,4 +1,5 @@
-//! Reading the audit trail.
+//! Reading and archiving the audit trail.
 
+pub mod archives;
 pub(crate) mod routes;
 pub(crate) mod view;

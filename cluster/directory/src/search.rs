@@ -1,9 +1,8 @@
-//! Search indexes for meetings, users and audit entries.
+//! Search indexes for meetings and users.
 //!
 //! The indexes are not part of the replicated state, so `apply` does not wait for them. The first search builds them.
 //! After that, they catch up with the state before each search and whenever [`Search::refresh`] is called.
 
-mod audit;
 mod meetings;
 mod people;
 mod words;
@@ -17,14 +16,12 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
-pub use audit::AuditFilter;
-use audit::AuditIndex;
 pub use meetings::{FoundMeetings, MeetingFilter};
 use meetings::{Meetings, Texts};
 use people::People;
 pub use people::{FoundPeople, PeopleFilter};
 
-use crate::model::{AuditEntry, MeetingId, Person, TenantId};
+use crate::model::{MeetingId, Person, TenantId};
 use crate::state::State;
 
 /// An index with at most this many outdated entries is never rebuilt.
@@ -36,7 +33,6 @@ pub struct Search {
     /// The function that normalises meeting texts for comparison.
     folded: fn(&str) -> String,
     current: Mutex<Option<Indexes>>,
-    trail: Mutex<AuditIndex>,
 }
 
 #[derive(Debug, Default)]
@@ -58,7 +54,7 @@ impl Search {
     /// Creates an empty index. `folded` normalises the texts of meetings for comparison.
     #[must_use]
     pub fn new(folded: fn(&str) -> String) -> Self {
-        Self { folded, current: Mutex::default(), trail: Mutex::default() }
+        Self { folded, current: Mutex::default() }
     }
 
     /// Whether any search has been made. Does not block while a search is running.
@@ -83,13 +79,6 @@ impl Search {
     /// user's words.
     pub fn people(&self, state: &Arc<State>, tenant: &TenantId, filter: &PeopleFilter<'_>) -> FoundPeople {
         self.with(state, tenant, |index| index.people.find(state, filter)).unwrap_or_default()
-    }
-
-    /// The newest audit entries that match, newest first.
-    pub fn audit<'s>(&self, state: &'s State, filter: &AuditFilter<'_>, limit: usize) -> Vec<&'s AuditEntry> {
-        let mut trail = self.trail.lock();
-        trail.follow(state);
-        trail.find(state, filter, limit)
     }
 
     fn with<T>(&self, state: &Arc<State>, tenant: &TenantId, find: impl FnOnce(&Index) -> T) -> Option<T> {

@@ -18,6 +18,7 @@ mod due;
 mod event;
 mod event_log;
 mod eviction;
+mod evidence;
 mod feature;
 mod features;
 mod growth;
@@ -82,7 +83,12 @@ pub use features::analytics::engagement::{Attendance, can_contribute, engagement
 use features::analytics::screen_sharing::SharingTime;
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
 use features::attendance::{Return, StoredOccurrence};
-use features::audit::SubjectLink;
+pub use features::audit::AUDIT_ENTRIES_MAX;
+use features::audit::archives::ArchivedSubject;
+pub use features::audit::archives::{AUDIT_ARCHIVE_ENTRIES, AUDIT_TRAIL, AuditArchive};
+pub use features::audit::command::AuditCommand;
+pub use features::audit::filter::AuditFilter;
+use features::audit::{AuditChain, SubjectLink};
 pub use features::branding::LOGO_BYTES_MAX;
 pub use features::breakouts::rejection::BreakoutRejection;
 pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch};
@@ -223,7 +229,7 @@ macro_rules! for_each_table {
             14: chat: Table<(MeetingId, u64), Arc<Message>> => deleted_by(delete_messages),
             15: shared: Table<MeetingId, SharingTime> => deleted,
             16: keys: Table<KeyId, Arc<ApiKey>> => kept,
-            /// Audit entries, by sequence number.
+            /// The audit entries that are not archived, by sequence number.
             17: audit: Table<u64, Arc<AuditEntry>> => kept,
             /// Links users to their subjects in the audit trail.
             18: subjects: Table<((TenantId, UserId), SubjectId), SubjectLink> => kept,
@@ -357,6 +363,13 @@ macro_rules! for_each_table {
             182 since 4: watch_links: Table<MeetingId, crate::state::WatchLink> => kept,
             /// The rows of `watch_links`, by the digest of their secret.
             183 since 4: watched_meetings: Table<u128, MeetingId> => kept,
+            /// The archives of the audit trail, by the sequence number of their last entry.
+            194 since 6: audit_archives: Table<u64, Arc<AuditArchive>> => kept,
+            /// The hash of the last entry of each audit chain that was archived or has expired.
+            195 since 6: audit_ends: Table<AuditChain, crate::model::ChainHash> => kept,
+            196 since 6: archived_subjects: Table<SubjectId, ArchivedSubject> => kept,
+            /// See [`evidence`].
+            197 since 6: evidence: Table<u64, Arc<AuditEntry>> => kept,
             /// The archived content of series, by the log index at which it was sealed.
             200 since 4: segments: Table<(MeetingId, u64), Segment> => deleted_by(delete_segments),
             /// The chunks that have arrived of segments that are being restored.

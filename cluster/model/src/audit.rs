@@ -111,8 +111,8 @@ pub struct IdempotencyKey {
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
 pub struct ChainHash([u8; 32]);
 
-/// The privilege level of an action. Each category has its own limit, so that ordinary users can't evict the entries
-/// about hosts or administrators.
+/// The privilege level of an action. A full trail evicts from its longest chain, so that ordinary users can't evict
+/// the entries about hosts or administrators.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AuditCategory {

@@ -12,7 +12,7 @@ use plenary_api::balance::Loads;
 use plenary_api::ports::media::Media;
 use plenary_cluster::raft::RaftNode;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::model::{AuditEntry, Author, NodeId, TenantId, Timestamp};
+use plenary_directory::model::{Author, NodeId, TenantId, Timestamp};
 use plenary_directory::state::{AccountCommand, Command, Rejection};
 use serde::Serialize;
 use serde_json::Value;
@@ -27,6 +27,7 @@ use super::{
 };
 use crate::certificates::{self, Certificates};
 use crate::data_folder;
+use crate::features::audit;
 use crate::features::audit::keyring::KeyringFile;
 use crate::features::privacy::time_jump;
 use crate::features::quality::explain::explain;
@@ -177,9 +178,9 @@ impl AdminServer {
                 let proposed = self.directory.propose_for(Some(Arc::new(author)), None, Command::RecordKeyReplacement);
                 proposed.await.map(|_| Value::Null).map_err(|error| error.to_string())
             }
+            Request::AuditGaps => json(audit::pages::gaps(&*self.directory).await?),
             Request::Audit { from, most } => {
-                let state = self.directory.read_linearizable().await.map_err(|error| error.to_string())?;
-                json(state.audit(from).take(usize::try_from(most).unwrap_or(usize::MAX)).collect::<Vec<&AuditEntry>>())
+                json(audit::pages::page(&*self.directory, self.storage.get(), from, most).await?)
             }
             Request::Invite { tenant } => json(self.invite(tenant).await?),
             Request::ResetLink { email, tenant } => json(self.reset_link(&email, tenant.as_ref()).await?),
@@ -309,6 +310,9 @@ impl AdminServer {
         }
         if let Some(message) = time_jump::warning(&state, self.directory.time()) {
             warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::TimeJump, message });
+        }
+        if let Some(message) = audit::archiver::warning(&state) {
+            warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::AuditTrail, message });
         }
         let site = self.url.as_deref().filter(|_| self.certificates.is_some());
         Status {

@@ -52,6 +52,7 @@ impl Config {
             auth.saml,
             retention.meeting_days,
             retention.occurrence_days,
+            retention.audit_days,
             storage.file_mb,
             storage.meeting_mb,
             storage.tenant_mb,

@@ -116,7 +116,7 @@ impl Handler for PeerRequests {
             Some(&request_tag::WORKER_ADDRESSES) => {
                 self.workers.get().map(|workers| workers.encode()).ok_or_else(|| "this node is starting".to_owned())
             }
-            Some(&request_tag::KEYRING) => self.keyring.export(),
+            Some(&request_tag::KEYRING) => self.keyring.export(&request),
             Some(&request_tag::SETTINGS) => Ok(self.inheritance.export().into()),
             Some(&request_tag::ADDRESSES) => self.locator.answer(from, &request),
             Some(&request_tag::LOAD) => load::answer(&self.loads, from, &request),

@@ -21,7 +21,7 @@ use crate::balance::drain::Drainer;
 use crate::balance::load::LoadExchange;
 use crate::certificates::orderer::Orderer;
 use crate::certificates::upkeep::Upkeep;
-use crate::features::archives::{Archiver, ThrottledStorage};
+use crate::features::archives::Archiver;
 use crate::features::audit::archiver::AuditArchiver;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
@@ -204,13 +204,20 @@ impl Parts {
         tasks.spawn("reconciler", |cancelled| reconciler.run(cancelled));
     }
 
-    /// Archives meetings while this node is the leader. Returns the directory for tasks that need archived meetings.
+    /// Archives meetings and the audit trail while this node is the leader. Returns the directory for tasks that need archived meetings.
     pub(super) fn start_archives(&self, tasks: &mut Tasks, storage: &ObjectStorage) -> Arc<dyn Directory> {
         let throttled = ThrottledStorage::new(Arc::new(storage.clone()), self.config.storage.copy_bytes_per_second());
         let archives = Arc::new(Archives::new(self.directory(), Arc::new(throttled)));
         let delay = Duration::from_secs(self.config.storage.archive_seconds.into());
         let archiver = Archiver::new(Arc::clone(&archives), self.raft.agreed_clock(), delay);
         tasks.spawn("archiver", |cancelled| archiver.run(cancelled));
+        let audit = AuditArchiver {
+            directory: self.directory(),
+            storage: Arc::new(storage.clone()),
+            clock: self.raft.agreed_clock(),
+            retention: self.config.retention.audit_period(),
+        };
+        tasks.spawn("audit archiver", |cancelled| audit.run(cancelled));
         archives
     }
 

@@ -10,7 +10,7 @@ use futures_util::TryStreamExt;
 use futures_util::stream::BoxStream;
 use plenary_api::ports::storage::is_permanent;
 use plenary_directory::model::{Author, FileId, MeetingId, NodeId, ObjectPlace, StoredObject};
-use plenary_directory::state::{ArchiveCommand, Command, ObjectCommand};
+use plenary_directory::state::{AUDIT_TRAIL, ArchiveCommand, AuditCommand, Command, ObjectCommand};
 
 use super::backend::Fault;
 use super::throttle::Throttle;
@@ -68,7 +68,7 @@ impl ObjectStorage {
         self.in_time(transfer::resolve(stream, object.id)).await?
     }
 
-    /// Drops the lost archives of a meeting, and returns their number. Each is read first, to be sure of the loss.
+    /// Drops the lost archives of a meeting or of the audit trail, and returns their number. Each is read first, to be sure of the loss.
     pub(crate) async fn give_up(
         &self,
         meeting: MeetingId,
@@ -76,7 +76,11 @@ impl ObjectStorage {
         operator: Author,
     ) -> anyhow::Result<usize> {
         let state = self.directory.read_linearizable().await?;
-        let tenant = state.listed_meeting(meeting).with_context(|| format!("there is no {meeting}"))?.tenant.clone();
+        let tenant = if meeting == AUDIT_TRAIL {
+            operator.tenant.clone()
+        } else {
+            state.listed_meeting(meeting).with_context(|| format!("there is no {meeting}"))?.tenant.clone()
+        };
         let (survey, mut lost) = (self.survey(Some(meeting), Vec::new()).await, Vec::new());
         let suspects: Vec<FileId> = survey.unreadable().filter(|one| one.is_archive).map(|one| one.file).collect();
         for file in suspects {
@@ -103,7 +107,11 @@ impl ObjectStorage {
         );
         let author = Arc::new(Author { tenant, ..operator });
         for &file in &lost {
-            let command = Command::Archive(ArchiveCommand::GiveUp { meeting, file });
+            let command = if meeting == AUDIT_TRAIL {
+                Command::Audit(AuditCommand::GiveUp { file })
+            } else {
+                Command::Archive(ArchiveCommand::GiveUp { meeting, file })
+            };
             self.directory.propose_for(Some(Arc::clone(&author)), Some(meeting), command).await?;
             tracing::info!(%meeting, %file, "the operator has given up a lost archive");
         }

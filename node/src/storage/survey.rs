@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
-use plenary_directory::state::State;
+use plenary_directory::state::{AUDIT_TRAIL, State};
 use serde::{Deserialize, Serialize};
 
 use super::copies;
@@ -128,7 +128,8 @@ impl Survey {
             let group = survey.0.entry(condition).or_default();
             group.count += 1;
             if group.files.len() < LISTED_MAX {
-                let meeting_name = state.listed_meeting(meeting).map(|record| record.name.clone()).unwrap_or_default();
+                let name = state.listed_meeting(meeting).map(|record| record.name.clone()).unwrap_or_default();
+                let meeting_name = if meeting == AUDIT_TRAIL { "Audit trail".to_owned() } else { name };
                 group.files.push(Affected { meeting, meeting_name, file, is_archive: state.is_archive(meeting, file) });
             }
         }

@@ -32,9 +32,11 @@ pub(super) fn unlisted_people(
 
     // The audit trail outlasts meetings. It does not say who vouched for a name.
     let mut seen = BTreeSet::new();
-    for entry in state.audit(0).rev().filter(|entry| entry.tenant == *tenant && seen.insert(entry.subject)) {
-        if let Some(id) = state.owner(entry.subject).filter(|id| !people.contains_key(id) && is_unlisted(id)) {
-            let sealed = app.settings.keyring.open(entry.subject, &entry.sealed);
+    let resident = state.audit(0).rev().filter(|entry| entry.tenant == *tenant);
+    let authors = resident.map(|entry| (entry.subject, entry.sealed.as_str())).chain(state.archived_subjects(tenant));
+    for (subject, sealed) in authors.filter(|(subject, _)| seen.insert(*subject)) {
+        if let Some(id) = state.owner(subject).filter(|id| !people.contains_key(id) && is_unlisted(id)) {
+            let sealed = app.settings.keyring.open(subject, sealed);
             let actor = sealed.and_then(|text| serde_json::from_str::<Actor>(&text).ok());
             people.insert(id.clone(), unverified(actor.and_then(|actor| actor.name).unwrap_or_default()));
         }

@@ -1,9 +1,13 @@
 //! `GET /api/audit`: the audit trail.
 
-use plenary_directory::model::{MeetingId, SubjectId, TenantId, Timestamp};
-use plenary_directory::search::AuditFilter;
-use plenary_directory::state::State;
+use std::sync::Arc;
+use std::time::Duration;
 
+use plenary_directory::model::{AuditEntry, MeetingId, TenantId, Timestamp};
+use plenary_directory::state::{AuditArchive, AuditFilter, State};
+use tokio::time::Instant;
+
+use super::archives;
 use super::view::ListedAuditEntry;
 use crate::app::App;
 use crate::features::accounts::people;
@@ -19,9 +23,13 @@ use crate::input;
 /// The default number of entries.
 const DEFAULT_LIMIT: u64 = 100;
 
+/// A page ends early after reading this many archives, or after reading archives for this long.
+const PAGE_ARCHIVES: usize = 64;
+const PAGE_TIME: Duration = Duration::from_secs(5);
+
 const AUDIT_DESCRIPTION: &str = "Newest first. Records changes to meetings, participants, API keys and accounts, but \
     no reads, password sign-ins or rejected requests. `plenary audit verify` on a node proves that no entry was \
-    changed or removed.";
+    changed or removed. A page of old entries can be short or empty: the list ends only when `next_cursor` is `null`.";
 
 pub(crate) fn endpoints() -> Vec<Endpoint> {
     vec![
@@ -53,34 +61,65 @@ async fn list(
 ) -> Result<Paged<Vec<ListedAuditEntry>>, Problem> {
     let filter = parameters(query, |fields| Some(Filter::read(fields)))?;
     let state = consistency.state(&app).await?;
-    let (tenant, shared) = (user.tenant.clone(), app.clone());
-    Ok(app.background.run(move || find(&shared, &state, &tenant, &filter)).await?)
+    let (limit, resident) = (filter.limit, Arc::clone(&state));
+    let tenant = user.tenant.clone();
+    let mut search =
+        app.background.run(move || Search::of_resident(&resident, filter.resolve(&resident, tenant), limit)).await?;
+    let next = search.fill_page(&app, limit).await?;
+    let shared = app.clone();
+    let respond = move || {
+        let data: Vec<_> = search.found.iter().map(|entry| ListedAuditEntry::new(&shared, &state, entry)).collect();
+        ApiResponse::new(state.revision(), data).with_next_cursor(next)
+    };
+    Ok(app.background.run(respond).await?)
 }
 
-fn find(app: &App, state: &State, tenant: &TenantId, filter: &Filter) -> Paged<Vec<ListedAuditEntry>> {
-    let user = filter.user.as_ref().and_then(|text| people::data_subject(state, tenant, text));
-    let subjects: Option<Vec<SubjectId>> =
-        user.as_ref().map(|of| state.subjects_of(&state.whole_identity_of(tenant, of)).collect());
-    let wanted = AuditFilter {
-        tenant,
-        before: filter.before,
-        action: filter.action.as_deref(),
-        meeting: filter.meeting,
-        subjects: subjects.as_deref(),
-    };
-    // The index has no times, because the cluster's time can be set back. A tenant has at most 50,000 entries to scan.
-    let has_times = filter.from.is_some() || filter.to.is_some();
-    let mut page =
-        app.search.audit(state, &wanted, if has_times { usize::MAX } else { filter.limit.saturating_add(1) });
-    page.retain(|entry| filter.from.is_none_or(|from| entry.at >= from) && filter.to.is_none_or(|to| entry.at < to));
-    let has_more = page.len() > filter.limit;
-    page.truncate(filter.limit);
-    let next = page.last().filter(|_| has_more).map(|last| last.sequence.to_string());
-    let data: Vec<_> = page.into_iter().map(|entry| ListedAuditEntry::new(app, state, entry)).collect();
-    ApiResponse::new(state.revision(), data).with_next_cursor(next)
+/// The search for one page.
+struct Search {
+    filter: AuditFilter,
+    /// Newest first.
+    found: Vec<Arc<AuditEntry>>,
+    /// The archives that are left to read, oldest first.
+    archives: Vec<Arc<AuditArchive>>,
+}
+
+impl Search {
+    fn of_resident(state: &State, filter: AuditFilter, limit: usize) -> Self {
+        let found: Vec<_> = state.find_audit_entries(&filter).rev().take(limit + 1).cloned().collect();
+        let archives = if found.len() > limit { Vec::new() } else { state.find_audit_archives(&filter) };
+        Self { filter, found, archives }
+    }
+
+    /// Reads archives until the page is full, and returns the cursor of the next one.
+    async fn fill_page(&mut self, app: &App, limit: usize) -> Result<Option<u64>, Problem> {
+        let (started, mut read) = (Instant::now(), 0);
+        while self.found.len() <= limit {
+            let Some(archive) = self.archives.pop() else { return Ok(None) };
+            let resume = Some(self.filter.before.unwrap_or(u64::MAX).min(archive.last + 1));
+            if read == PAGE_ARCHIVES || started.elapsed() > PAGE_TIME {
+                return Ok(resume);
+            }
+            match archives::search(app, &archive, &self.filter).await {
+                Ok(entries) => self.found.extend(entries.into_iter().rev()),
+                // The newer entries stay readable, and the next page reports the fault.
+                Err(_) if !self.found.is_empty() => return Ok(resume),
+                Err(fault) => return Err(fault.into_problem(&format!("skip them with `cursor={}`", archive.first))),
+            }
+            read += 1;
+        }
+        self.found.truncate(limit);
+        Ok(self.found.last().map(|last| last.sequence))
+    }
 }
 
 impl Filter {
+    fn resolve(self, state: &State, tenant: TenantId) -> AuditFilter {
+        let Self { before, meeting, user, action, from, to, .. } = self;
+        let user = user.and_then(|text| people::data_subject(state, &tenant, &text));
+        let subjects = user.map(|of| state.subjects_of(&state.whole_identity_of(&tenant, &of)).collect());
+        AuditFilter { tenant, before, action: action.unwrap_or_default(), meeting, subjects, from, to }
+    }
+
     pub(crate) fn read(fields: &mut Fields<'_>) -> Self {
         fields.about("cursor", "The `next_cursor` of the previous page.");
         fields.about("limit", "The maximum number of entries.");

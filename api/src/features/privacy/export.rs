@@ -8,9 +8,9 @@ use axum::body::{Body, Bytes};
 use futures_util::stream::try_unfold;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
-    InvitationId, KeyId, MailId, MeetingId, Participant, ParticipantId, SubjectId, TenantId, UserId, UserKind,
+    AuditEntry, InvitationId, KeyId, MailId, MeetingId, Participant, ParticipantId, TenantId, UserId, UserKind,
 };
-use plenary_directory::state::{ContentKind, Need, PersonIdentity, State};
+use plenary_directory::state::{AuditArchive, AuditFilter, ContentKind, Need, PersonIdentity, State};
 use serde::Serialize;
 use serde_json::json;
 use uuid::Uuid;
@@ -19,6 +19,7 @@ use super::content::{Entries, lists_of};
 use super::view::{PersonalData, UserRecords};
 use crate::app::App;
 use crate::features::accounts::view::{ApiKeyView, InvitationView};
+use crate::features::audit::archives;
 use crate::features::audit::view::AuditEntryView;
 use crate::features::mail::view::EmailView;
 use crate::features::meetings::view::MeetingView;
@@ -37,7 +38,9 @@ const UNJOINED: ParticipantId = ParticipantId::from_uuid(Uuid::nil());
 enum Item {
     /// The name of the next list.
     List(&'static str),
-    Action(u64),
+    Action(Arc<AuditEntry>),
+    /// An archive of the audit trail, which is replaced with its matching entries when its turn comes.
+    Actions(Arc<AuditArchive>, Arc<AuditFilter>),
     Invitation(InvitationId),
     Key(KeyId),
     Mail(MailId),
@@ -103,6 +106,7 @@ pub(crate) async fn export(
     };
     let export = export.plan(&owner, tenant, user).await?;
     let chunks = try_unfold((export, owner), |(mut export, owner)| async move {
+        export.load_actions().await?;
         if let Some(meeting) = export.missing_meeting() {
             export.load(meeting).await?;
         }
@@ -115,6 +119,26 @@ pub(crate) async fn export(
 
 fn has_archives(state: &State, meeting: MeetingId) -> bool {
     !state.archives_for(meeting, Need::Everything).is_empty()
+}
+
+/// The person's entries in the audit trail, oldest first. Those in archives are not kept, since there can be millions.
+async fn find_actions(app: &App, state: Arc<State>, identity: &PersonIdentity) -> Result<Vec<Item>, Problem> {
+    let (tenant, subjects) = (identity.tenant(), Some(state.subjects_of(identity).collect()));
+    let filter = Arc::new(AuditFilter { subjects, ..AuditFilter::new(tenant.clone()) });
+    let wanted = Arc::clone(&filter);
+    let find = move || {
+        let resident: Vec<Item> = state.find_audit_entries(&wanted).cloned().map(Item::Action).collect();
+        (state.find_audit_archives(&wanted), resident)
+    };
+    let ((candidates, resident), mut items) = (app.exports.run_for(tenant.to_string(), find).await?, Vec::new());
+    for archive in candidates {
+        let entries = archives::search(app, &archive, &filter).await;
+        if !entries.map_err(|fault| fault.into_problem("ask the operator"))?.is_empty() {
+            items.push(Item::Actions(archive, Arc::clone(&filter)));
+        }
+    }
+    items.extend(resident);
+    Ok(items)
 }
 
 impl Export {
@@ -143,9 +167,10 @@ impl Export {
             };
             (self, identity, found) = app.exports.run_for(owner.to_owned(), search).await?;
         }
+        let actions = find_actions(&app, Arc::clone(&self.state), &identity).await?;
         let finish = move || {
             found.extend(meetings.into_iter().flat_map(|meeting| self.lists_with_entries(meeting, UNJOINED)));
-            self.with_items(&identity, &found)
+            self.with_items(&identity, &found, actions)
         };
         Ok(app.exports.run_for(owner.to_owned(), finish).await?)
     }
@@ -178,16 +203,14 @@ impl Export {
         Subject { state, meeting, id, users, is_own: self.recipient == Recipient::ThePerson && !is_reusable }
     }
 
-    fn with_items(mut self, identity: &PersonIdentity, found: &Found) -> Self {
+    fn with_items(mut self, identity: &PersonIdentity, found: &Found, actions: Vec<Item>) -> Self {
         let (state, items, tenant) = (&self.state, &mut self.items, identity.tenant());
-        let subjects: Vec<SubjectId> = state.subjects_of(identity).collect();
         let created: BTreeSet<MeetingId> =
             identity.ids().flat_map(|id| state.meetings_created_by(tenant, id)).collect();
-        let actions = state.audit(0).filter(|entry| subjects.contains(&entry.subject));
         let invitations = identity.addresses().flat_map(|address| state.invitations_to(tenant, address));
         let keys = identity.ids().flat_map(|id| state.keys_of(tenant, id));
         let mut all: BTreeMap<&str, Vec<Item>> = BTreeMap::from([
-            ("actions", actions.map(|entry| Item::Action(entry.sequence)).collect()),
+            ("actions", actions),
             ("invitations", invitations.map(|one| Item::Invitation(one.id)).collect()),
             ("keys", keys.map(|key| Item::Key(key.id)).collect()),
             ("mails", state.mails_of(identity).map(|mail| Item::Mail(mail.id)).collect()),
@@ -214,6 +237,18 @@ impl Export {
         (!is_loaded && has_archives(&self.state, *meeting)).then_some(*meeting)
     }
 
+    fn is_at_archived_actions(&self) -> bool {
+        matches!(self.items.front(), Some(Item::Actions(..)))
+    }
+
+    async fn load_actions(&mut self) -> Result<(), archives::Unreadable> {
+        let Some(Item::Actions(archive, filter)) = self.items.front() else { return Ok(()) };
+        let entries = archives::search(&self.app, archive, filter).await?;
+        self.items.pop_front();
+        entries.into_iter().rev().for_each(|entry| self.items.push_front(Item::Action(entry)));
+        Ok(())
+    }
+
     async fn load(&mut self, meeting: MeetingId) -> Result<(), ProposeError> {
         self.loaded = Some((
             meeting,
@@ -229,7 +264,7 @@ impl Export {
 
     /// Writes the next chunk, which ends early if an archive has to be loaded. `None` at the end.
     fn next_chunk(&mut self) -> Option<Bytes> {
-        while self.text.len() < CHUNK_BYTES && self.missing_meeting().is_none() {
+        while self.text.len() < CHUNK_BYTES && self.missing_meeting().is_none() && !self.is_at_archived_actions() {
             let Some(item) = self.items.pop_front() else {
                 self.text.extend(self.end.take().into_iter().flat_map(String::into_bytes));
                 break;
@@ -249,10 +284,8 @@ impl Export {
                 self.text.extend(format!(r#"{before},"{name}":["#).into_bytes());
                 self.is_first = true;
             }
-            Item::Action(sequence) => {
-                let entry = state.audit(*sequence).next().map(|entry| AuditEntryView::new(&self.app, &state, entry));
-                self.write_value(entry);
-            }
+            Item::Action(entry) => self.write_value(Some(AuditEntryView::new(&self.app, &state, entry))),
+            Item::Actions(..) => unreachable!("a chunk ends before an archive"),
             Item::Invitation(id) => self.write_value(state.invitation(*id).map(InvitationView::new)),
             Item::Key(id) => self.write_value(state.key(*id).map(ApiKeyView::new)),
             Item::Mail(id) => self.write_value(state.mail(*id).map(EmailView::new)),

@@ -159,6 +159,28 @@ async fn what_version_5_suspended_returns_with_the_role() {
 }
 
 #[tokio::test]
+async fn archiving_the_audit_trail_does_not_change_which_webhooks_return() {
+    for was_disabled in [false, true] {
+        let ada = Ada::new(5, OPERATOR).await;
+        let world = &ada.world;
+        ada.write(PORTAL, "teacher").await;
+        ada.upgrade().await;
+        for has_cause in [false, was_disabled] {
+            if has_cause {
+                as_admin(world, "POST", "users/ada/disable", Value::Null).await;
+                as_admin(world, "POST", "users/ada/enable", Value::Null).await;
+            }
+            for _ in 0..2 {
+                world.meeting(&world.token("bob"), &json!({"meeting_name": "M"})).await;
+            }
+            crate::features::audit::archive(world, 1).await;
+        }
+        ada.write(OPERATOR, "admin").await;
+        assert_eq!(as_admin(world, "GET", "webhooks", Value::Null).await[0]["is_enabled"], !was_disabled);
+    }
+}
+
+#[tokio::test]
 async fn the_upgrade_restores_no_webhook_that_had_another_cause_or_a_replacement() {
     for cause in ["provider", "disabled", "redirected", "replaced", "replaced and lost again"] {
         let ada = Ada::new(5, OPERATOR).await;

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::words::{Numbers, Part, Words};
 use super::*;
-use crate::model::{Author, Invitation, InvitationId, MeetingId, RoomId, SubjectId, Timestamp, UserId};
+use crate::model::{Invitation, InvitationId, MeetingId, RoomId, Timestamp, UserId};
 use crate::state::{AccountCommand, Command, MeetingPatch, NewMeeting, Proposal, ProposalId};
 
 fn campus() -> TenantId {
@@ -24,13 +24,9 @@ struct Log(Arc<State>);
 
 impl Log {
     fn run(&mut self, command: Command) {
-        self.run_for(None, command);
-    }
-
-    fn run_for(&mut self, author: Option<Author>, command: Command) {
         let (index, mut state) = (self.0.revision() + 1, State::clone(&self.0));
         let id = ProposalId { proposer: crate::model::NodeId::new(1), epoch: 0, sequence: index };
-        state.apply(index, &Proposal { id, time: Timestamp::from_millis(1), command, author: author.map(Arc::new) });
+        state.apply(index, &Proposal { id, time: Timestamp::from_millis(1), command, author: None });
         self.0 = Arc::new(state);
     }
 
@@ -163,48 +159,6 @@ fn invited_people_are_found_until_their_invitation_expires() {
         let now = Timestamp::from_millis(now);
         let filter = PeopleFilter { texts: &texts, limit: 10, now, ..PeopleFilter::default() };
         assert_eq!(search.people(&log.0, &campus(), &filter).total, total);
-    }
-}
-
-#[test]
-fn audit_entries_are_found_by_any_combination_of_filters() {
-    let (mut log, search) = (Log::default(), Search::new(str::to_lowercase));
-    let subjects = [1, 2, 3].map(SubjectId::new);
-    let author = |subject: SubjectId, tenant: &TenantId| Author {
-        tenant: tenant.clone(),
-        user: None,
-        subject,
-        sealed: String::new(),
-        request: None,
-        network: None,
-        key: None,
-    };
-    let tenants = [campus(), "school".parse().expect("a tenant")];
-    let actions = [None, Some(""), Some("meeting"), Some("meeting.update"), Some("meeting.c"), Some("key")];
-    // Write more entries than the audit trail retains in tests.
-    for number in 0..80_u128 {
-        let turn = usize::try_from(number).expect("small");
-        let author = |step: usize| author(subjects[(turn / 3 + step) % 3], &tenants[turn / 5 % 2]);
-        let (room, user) = (RoomId::from_uuid(Uuid::from_u128(number)), "ada".parse().expect("a user"));
-        let meeting = NewMeeting::new(id(number), room, campus(), user, "M");
-        log.run_for(Some(author(0)), Command::CreateMeeting(Arc::new(meeting)));
-        let patch = Arc::new(MeetingPatch { name: Some(format!("Meeting {number}")), ..MeetingPatch::default() });
-        log.run_for(Some(author(1)), Command::UpdateMeeting { meeting: id(number / 2), patch, expected: None });
-        for tenant in &tenants {
-            for action in actions {
-                for (meeting, before) in [(None, None), (Some(id(number / 4)), None), (None, Some(90))] {
-                    for subjects in [None, Some(&subjects[..1]), Some(&subjects[1..])] {
-                        let filter = AuditFilter { tenant, before, action, meeting, subjects };
-                        let found = search.audit(&log.0, &filter, 7);
-                        let all: Vec<&AuditEntry> = log.0.audit(0).collect();
-                        let expected = all.into_iter().rev().filter(|entry| {
-                            before.is_none_or(|before| entry.sequence < before) && filter.selects(entry)
-                        });
-                        assert_eq!(found, expected.take(7).collect::<Vec<_>>(), "{filter:?}");
-                    }
-                }
-            }
-        }
     }
 }
 

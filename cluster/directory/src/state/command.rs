@@ -497,6 +497,7 @@ pub enum Command {
         participant: ParticipantId,
         from: NodeId,
     },
+    Audit(super::AuditCommand),
     Handover(super::HandoverCommand),
     Platform(super::PlatformCommand),
     Integration(super::IntegrationCommand),
@@ -550,9 +551,9 @@ macro_rules! feature_commands {
 }
 
 feature_commands! {
-    Account, Agenda, Archive, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover, Integration,
-    Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording, Schedule, Share,
-    Stream, Webhook, Whiteboard,
+    Account, Agenda, Archive, Audit, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover,
+    Integration, Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording,
+    Schedule, Share, Stream, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -643,6 +644,7 @@ enum_layout!(Command {
     271 since 4: MuteTrack { meeting, participant, session, source, muted },
     300 since 4: Policy(command),
     360 since 4: Stream(command),
+    545 since 6: Audit(command),
     420 since 5: Handover(command),
     461 since 5: Integration(command),
     530 since 6: Job(command),

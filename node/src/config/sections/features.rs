@@ -17,6 +17,8 @@ pub struct Retention {
     pub meeting_days: u32,
     /// Days to keep the content of an occurrence of a series after it ends; 0: as long as the series.
     pub occurrence_days: u32,
+    /// Days to keep an entry of the audit trail; 0: for ever.
+    pub audit_days: u32,
 }
 
 impl Retention {
@@ -28,6 +30,11 @@ impl Retention {
     /// How long occurrences are kept after their end; `None` keeps them as long as their series.
     pub(crate) fn occurrence_period(self) -> Option<Duration> {
         (self.occurrence_days > 0).then(|| Duration::from_hours(24) * self.occurrence_days)
+    }
+
+    /// How long audit entries are kept; `None` keeps them for ever.
+    pub(crate) fn audit_period(self) -> Option<Duration> {
+        (self.audit_days > 0).then(|| Duration::from_hours(24) * self.audit_days)
     }
 }
 

@@ -13,10 +13,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use plenary_api::auth::Keyring;
+use plenary_api::auth::{Keyring, KeyringError};
 use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::NodeStatus;
+use plenary_directory::model::{Node, NodeStatus};
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 use crate::link::request_tag;
@@ -55,14 +56,15 @@ impl KeyringFile {
         self.keyring.get().ok_or("this node is starting")
     }
 
-    /// Serialises the keyring for another member.
-    pub(crate) fn export(&self) -> Result<Bytes, String> {
-        Ok(self.loaded()?.to_bytes().into())
+    /// Serialises the requested part of the keyring for another member. Release 0.5.0 asks for all of it.
+    pub(crate) fn export(&self, request: &[u8]) -> Result<Bytes, String> {
+        let (keyring, from) = (self.loaded()?, request.last_chunk().copied().map(u64::from_be_bytes));
+        Ok(from.map_or_else(|| keyring.to_bytes(), |from| keyring.part(from)).into())
     }
 
     /// Deletes the keys of erased people, until cancelled.
     pub(crate) async fn forget_people(
-        &self,
+        self: Arc<Self>,
         directory: Arc<dyn Directory>,
         cancelled: CancellationToken,
     ) -> anyhow::Result<()> {
@@ -71,7 +73,9 @@ impl KeyringFile {
         loop {
             let forgot_at = directory.read_local().forgot_at();
             if seen != Some(forgot_at) {
-                self.forget(keyring, &*directory)?;
+                // The file grows by 2 kB with each erased person, and is written twice.
+                let (file, keyring, directory) = (Arc::clone(&self), Arc::clone(keyring), Arc::clone(&directory));
+                spawn_blocking(move || file.forget(&keyring, &*directory)).await??;
                 seen = Some(forgot_at);
             }
             tokio::select! {
@@ -141,18 +145,31 @@ async fn copy_from_member(others: &OtherNodes) -> Keyring {
         let state = others.directory.read_local();
         let members = state.nodes().filter(|node| node.id != others.node && node.status == NodeStatus::Up);
         for node in members {
-            let response = others
-                .rpc
-                .call(node.id, node.addresses.control, Bytes::from_static(&[request_tag::KEYRING]), RETRY_INTERVAL)
-                .await;
-            match response.map(|bytes| Keyring::from_bytes(&bytes)) {
-                Ok(Ok(keyring)) => return keyring,
-                Ok(Err(error)) => tracing::warn!(node = %node.id, %error, "a member sent a damaged keyring"),
+            match copy_from(others, node).await {
+                Ok(keyring) => return keyring,
+                Err(error) if error.is::<KeyringError>() => {
+                    tracing::warn!(node = %node.id, %error, "a member sent a damaged keyring");
+                }
                 Err(error) => tracing::debug!(node = %node.id, %error, "a member did not send its keyring"),
             }
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
+}
+
+async fn copy_from(others: &OtherNodes, node: &Node) -> anyhow::Result<Keyring> {
+    let (mut keyring, mut from) = (fetch_part(others, node, 0).await?, 0);
+    while let Some(next) = keyring.end().filter(|next| *next > from) {
+        keyring.append(fetch_part(others, node, next).await?);
+        from = next;
+    }
+    Ok(keyring)
+}
+
+async fn fetch_part(others: &OtherNodes, node: &Node, from: u64) -> anyhow::Result<Keyring> {
+    let request = Bytes::from([&[request_tag::KEYRING][..], &from.to_be_bytes()].concat());
+    let response = others.rpc.call(node.id, node.addresses.control, request, RETRY_INTERVAL).await;
+    Ok(Keyring::from_bytes(&response.map_err(|error| anyhow::anyhow!("{error}"))?)?)
 }
 
 #[cfg(test)]

@@ -4,5 +4,7 @@ export const actions = {
   'node.drain': 'Drained a node',
   'node.undrain': 'Stopped draining a node',
   'cluster.confirm_time': "Confirmed the cluster's time",
+  'cluster.expire_audit': 'Deleted old audit entries',
+  'cluster.give_up_audit': 'Gave up lost audit entries',
   'cluster.replace_keys': "Replaced the cluster's keys",
 };

@@ -1572,6 +1572,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'تأكيد وقت مجموعة الخوادم',
       'meeting.expire_occurrences': 'حذف الجلسات القديمة',
       'meeting.give_up_archive': 'التخلي عن أرشيف مفقود',
+      'cluster.expire_audit': 'حذف إدخالات قديمة من سجل التدقيق',
+      'cluster.give_up_audit': 'التخلي عن إدخالات مفقودة من سجل التدقيق',
       'cluster.replace_keys': 'استبدال مفاتيح مجموعة الخوادم',
       'policy.update': 'تغيير السياسة',
       'meeting.transfer': 'نقل اجتماع',

@@ -1634,6 +1634,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'Uhrzeit des Clusters bestätigt',
       'meeting.expire_occurrences': 'Alte Termine gelöscht',
       'meeting.give_up_archive': 'Verlorenes Archiv aufgegeben',
+      'cluster.expire_audit': 'Alte Audit-Einträge gelöscht',
+      'cluster.give_up_audit': 'Verlorene Audit-Einträge aufgegeben',
       'cluster.replace_keys': 'Schlüssel des Clusters ersetzt',
       'policy.update': 'Richtlinie geändert',
       'meeting.transfer': 'Meeting übertragen',

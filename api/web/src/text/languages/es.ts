@@ -1631,6 +1631,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'Confirmó la hora del clúster',
       'meeting.expire_occurrences': 'Eliminó sesiones antiguas',
       'meeting.give_up_archive': 'Descartó un historial archivado perdido',
+      'cluster.expire_audit': 'Eliminó entradas de auditoría antiguas',
+      'cluster.give_up_audit': 'Descartó entradas de auditoría perdidas',
       'cluster.replace_keys': 'Reemplazó las claves del clúster',
       'policy.update': 'Cambió la política',
       'meeting.transfer': 'Transfirió una reunión',

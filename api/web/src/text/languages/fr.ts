@@ -1655,6 +1655,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'A confirmé l’heure du cluster',
       'meeting.expire_occurrences': 'A supprimé d’anciennes occurrences',
       'meeting.give_up_archive': 'A abandonné une archive perdue',
+      'cluster.expire_audit': 'A supprimé d’anciennes entrées d’audit',
+      'cluster.give_up_audit': 'A abandonné des entrées d’audit perdues',
       'cluster.replace_keys': 'A remplacé les clés du cluster',
       'policy.update': 'A modifié les règles',
       'meeting.transfer': 'A transféré une réunion',

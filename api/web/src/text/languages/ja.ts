@@ -1539,6 +1539,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'クラスターの時刻を確認',
       'meeting.expire_occurrences': '過去の開催分を削除',
       'meeting.give_up_archive': '失われたアーカイブを破棄',
+      'cluster.expire_audit': '古い監査ログを削除',
+      'cluster.give_up_audit': '失われた監査ログを破棄',
       'cluster.replace_keys': 'クラスターの鍵を交換',
       'policy.update': 'ポリシーを変更',
       'meeting.transfer': '会議を引き継ぎ',

@@ -1620,6 +1620,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': 'Confirmou a hora do cluster',
       'meeting.expire_occurrences': 'Excluiu ocorrências antigas',
       'meeting.give_up_archive': 'Descartou um histórico arquivado perdido',
+      'cluster.expire_audit': 'Excluiu registros de auditoria antigos',
+      'cluster.give_up_audit': 'Descartou registros de auditoria perdidos',
       'cluster.replace_keys': 'Substituiu as chaves do cluster',
       'policy.update': 'Alterou a política',
       'meeting.transfer': 'Transferiu uma reunião',

@@ -1484,6 +1484,8 @@ export const portal: PortalTexts = {
       'cluster.confirm_time': '确认了集群时间',
       'meeting.expire_occurrences': '删除了较早的场次',
       'meeting.give_up_archive': '放弃了丢失的归档',
+      'cluster.expire_audit': '删除了旧的审计日志',
+      'cluster.give_up_audit': '放弃了丢失的审计日志',
       'cluster.replace_keys': '更换了集群密钥',
       'policy.update': '更改了策略',
       'meeting.transfer': '转让了会议',

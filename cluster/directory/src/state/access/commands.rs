@@ -5,7 +5,7 @@
 use crate::format::examples::of_each_variant;
 use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
-    AccountCommand, AgendaCommand, ArchiveCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
+    AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
     JobCommand, LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand,
     ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand,
@@ -168,6 +168,9 @@ impl Command {
                 | CertificateCommand::SetAccount(_)
                 | CertificateCommand::AddSamlKey(_),
             ) => keeps_access(NONE),
+            Self::Audit(AuditCommand::Seal { .. } | AuditCommand::Expire { .. } | AuditCommand::GiveUp { .. }) => {
+                keeps_access(NONE)
+            }
             Self::Consent(ConsentCommand::Answer { .. }) => keeps_access(NONE),
             Self::File(FileCommand::Add { .. } | FileCommand::Delete { .. } | FileCommand::DeleteUnsent { .. }) => {
                 keeps_access(NONE)

@@ -1,9 +1,14 @@
 //! The audit trail of successful commands.
 //!
-//! Each tenant has one hash chain per [`AuditCategory`], each with its own limit. A full chain evicts from its largest
-//! writer ([`crate::state::eviction`]), so that one user can't displace the entries of others.
+//! Each tenant has one hash chain per [`AuditCategory`]. The oldest entries move into [`archives`]. If they can't, a
+//! full trail evicts from the largest writer of its longest chain ([`crate::state::eviction`]), so that one user can't
+//! displace the entries of others.
 
+pub(crate) mod archives;
+pub(crate) mod command;
+pub(crate) mod filter;
 mod layouts;
+mod retention;
 
 #[cfg(test)]
 mod tests;
@@ -17,7 +22,7 @@ use crate::state::eviction::{Group, Size, Writer};
 use crate::state::features::handover::HandoverCommand;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
-use crate::state::{AccountCommand, Applied, Command, ProfileCommand, State};
+use crate::state::{AccountCommand, Applied, AuditCommand, Command, ProfileCommand, State};
 
 /// The scale factor for the limits, which are a thousand times lower in tests.
 const THOUSAND: u32 = if cfg!(test) { 1 } else { 1_000 };
@@ -25,8 +30,7 @@ const THOUSAND: u32 = if cfg!(test) { 1 } else { 1_000 };
 /// The maximum number of entries from cluster version 1, which used a single chain for all tenants.
 const VERSION_1_CAP: u32 = 50 * THOUSAND;
 
-/// The maximum number of entries per tenant and category. At about 400 bytes each, a tenant's entries take up to 20 MB.
-/// Tenants that need them for longer must export them in time.
+/// The maximum number of entries per tenant and category, in the cluster versions without archives.
 const fn cap(category: AuditCategory) -> u32 {
     match category {
         AuditCategory::Own | AuditCategory::Meetings => 20 * THOUSAND,
@@ -34,8 +38,12 @@ const fn cap(category: AuditCategory) -> u32 {
     }
 }
 
-/// The maximum number of entries across all tenants, about 80 MB. Above this limit, the longest chain evicts an entry.
-const TOTAL_CAP: usize = 200 * THOUSAND as usize;
+/// The maximum number of resident entries across all tenants, about 80 MB. Above this limit, the longest chain evicts.
+pub const AUDIT_ENTRIES_MAX: usize = 200 * THOUSAND as usize;
+
+/// The number of entries that a full trail evicts at once, if it has archives. An eviction invalidates the archive that
+/// is being written, so evicting for each new entry would keep the trail from ever recovering.
+const EVICTED_AT_ONCE: u32 = 2 * THOUSAND;
 
 /// Identifies a hash chain: the tenant, and the number of the [`AuditCategory`].
 pub(crate) type AuditChain = (TenantId, u32);
@@ -47,26 +55,21 @@ fn chain_of(tenant: &TenantId, category: AuditCategory) -> AuditChain {
 /// Links an audit subject to a user with an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(crate) struct SubjectLink {
-    /// The number of audit entries with this subject. The link is removed when the count reaches zero.
+    /// The number of resident entries with this subject and of their copies, plus one if it has archived entries. The
+    /// link is removed when the count reaches zero.
     entries: u32,
 }
 
 struct_layout!(SubjectLink { entries });
 
 impl State {
-    /// The audit entry with this sequence number, unless it was evicted.
-    #[must_use]
-    pub fn audit_entry(&self, sequence: u64) -> Option<&AuditEntry> {
-        self.audit.get(&sequence).map(|entry| &**entry)
-    }
-
-    /// The number of audit entries.
+    /// The number of resident audit entries.
     #[must_use]
     pub fn audit_len(&self) -> usize {
         self.audit.len()
     }
 
-    /// The audit entries, starting at a sequence number.
+    /// The resident audit entries, starting at a sequence number.
     pub fn audit(&self, from: u64) -> impl DoubleEndedIterator<Item = &AuditEntry> {
         self.audit.range(from..).map(|(_, entry)| &**entry)
     }
@@ -112,7 +115,7 @@ impl State {
         let category = Some(category).filter(|_| self.cluster_version() >= 2);
         let entry = AuditEntry {
             sequence: self.audit.get_max().map_or(0, |(sequence, _)| *sequence) + 1,
-            previous: self.last_audit_entry(&author.tenant, category).map_or_else(ChainHash::default, AuditEntry::hash),
+            previous: self.end_of_chain(&author.tenant, category).unwrap_or_default(),
             at: self.now,
             revision: self.revision,
             tenant: author.tenant.clone(),
@@ -136,13 +139,24 @@ impl State {
             }
             self.count_entry(&author.tenant, user, author.subject);
         }
-        while let Some(surplus) = self.surplus_audit_entry(&author.tenant, category) {
-            let Some(entry) = self.audit.remove(&surplus) else { break };
-            self.index.remove_audit_entry(&entry);
-            self.index.share_audit_entry(&entry, false);
-            self.uncount_entry(entry.subject);
-            self.close_gap(&entry);
+        if !self.archives_audit_trail() {
+            while let Some(surplus) = self.surplus_audit_entry(&author.tenant, category) {
+                self.evict_audit_entry(surplus);
+            }
+        } else if self.index.audit.len() > AUDIT_ENTRIES_MAX {
+            for _ in 0..EVICTED_AT_ONCE {
+                let Some(victim) = self.longest_chain().and_then(|chain| self.victim_in(chain)) else { break };
+                self.evict_audit_entry(victim);
+            }
         }
+    }
+
+    fn remove_audit_entry(&mut self, sequence: u64) -> Option<Arc<AuditEntry>> {
+        let entry = self.audit.remove(&sequence)?;
+        self.index.remove_audit_entry(&entry);
+        self.index.share_audit_entry(&entry, false);
+        self.release_subject(entry.subject);
+        Some(entry)
     }
 
     /// Records what the cluster has done in a meeting without being asked, as the command that has the same effect.
@@ -153,26 +167,30 @@ impl State {
         }
     }
 
-    /// Relinks the hash chain after an entry was evicted from its middle.
-    fn close_gap(&mut self, evicted: &AuditEntry) {
+    /// Removes an entry, and relinks its hash chain unless it was the first.
+    fn evict_audit_entry(&mut self, sequence: u64) {
+        let Some(evicted) = self.remove_audit_entry(sequence) else { return };
         let Some(chain) = evicted.category.map(|category| chain_of(&evicted.tenant, category)) else { return };
         let gap = (chain, evicted.sequence);
-        if self.index.audit.last_up_to(&gap).is_none_or(|(chain, _)| *chain != gap.0) {
+        let is_oldest_resident = self.index.audit.last_up_to(&gap).is_none_or(|(chain, _)| *chain != gap.0);
+        if is_oldest_resident && !self.audit_ends.contains_key(&gap.0) {
             return;
         }
         let next = self.index.audit.first_from(&gap).filter(|(chain, _)| *chain == gap.0);
-        if let Some(next) = next.and_then(|(_, next)| self.audit_entry(*next)).cloned() {
+        if let Some(next) = next.and_then(|(_, next)| self.audit.get(next)).map(|next| AuditEntry::clone(next)) {
             let follows = Some(evicted.follows.unwrap_or(evicted.previous));
             self.audit.insert(next.sequence, Arc::new(AuditEntry { follows, ..next }));
         }
     }
 
-    /// The newest entry of a chain.
-    fn last_audit_entry(&self, tenant: &TenantId, category: Option<AuditCategory>) -> Option<&AuditEntry> {
-        let Some(category) = category else { return self.audit.get_max().map(|(_, entry)| &**entry) };
-        let chain = chain_of(tenant, category);
-        let (_, last) = self.index.audit.last_up_to(&(chain.clone(), u64::MAX)).filter(|(of, _)| *of == chain)?;
-        self.audit.get(last).map(|entry| &**entry)
+    /// The hash of the newest entry of a chain.
+    fn end_of_chain(&self, tenant: &TenantId, category: Option<AuditCategory>) -> Option<ChainHash> {
+        let Some(category) = category else { return self.audit.get_max().map(|(_, entry)| entry.hash()) };
+        let end = (chain_of(tenant, category), u64::MAX);
+        match self.index.audit.last_up_to(&end).filter(|(chain, _)| *chain == end.0) {
+            Some((_, last)) => self.audit.get(last).map(|entry| entry.hash()),
+            None => self.audit_ends.get(&end.0).copied(),
+        }
     }
 
     /// Returns the entry to evict if a chain exceeds its limit. Entries from cluster version 1 are never evicted once
@@ -185,16 +203,24 @@ impl State {
                 .filter(|_| self.audit.len() > VERSION_1_CAP as usize)
                 .map(|(oldest, _)| *oldest);
         };
-        let (own, shares) = (chain_of(tenant, category), &self.index.audit_shares);
-        let chain = if shares.total(&own).count > cap(category) as usize {
-            own
-        } else if self.index.audit.len() > TOTAL_CAP {
-            shares.totals().max_by_key(|(_, size)| size.count)?.0.clone()
+        let own = chain_of(tenant, category);
+        if self.index.audit_shares.total(&own).count > cap(category) as usize {
+            self.victim_in(own)
+        } else if self.index.audit.len() > AUDIT_ENTRIES_MAX {
+            self.victim_in(self.longest_chain()?)
         } else {
-            return None;
-        };
+            None
+        }
+    }
+
+    fn longest_chain(&self) -> Option<AuditChain> {
+        Some(self.index.audit_shares.totals().max_by_key(|(_, size)| size.count)?.0.clone())
+    }
+
+    /// The entry that a chain evicts next.
+    fn victim_in(&self, chain: AuditChain) -> Option<u64> {
         if self.evicts_fairly() {
-            return shares.victim(&chain).and_then(|victim| u64::try_from(victim.entry).ok());
+            return self.index.audit_shares.victim(&chain).and_then(|victim| u64::try_from(victim.entry).ok());
         }
         self.index.audit.range((chain.clone(), 0)..=(chain, u64::MAX)).next().map(|(_, oldest)| *oldest)
     }
@@ -207,8 +233,9 @@ impl State {
                 .any(|category| category as u32 == *number && size.count <= cap(category) as usize)
         };
         let undivided = self.audit.len() - self.index.audit.len();
-        let is_total_bounded = self.index.audit.len() <= TOTAL_CAP;
-        undivided <= VERSION_1_CAP as usize && is_total_bounded && self.index.audit_shares.totals().all(is_bounded)
+        let is_total_bounded = self.index.audit.len() <= AUDIT_ENTRIES_MAX;
+        let are_chains_bounded = self.archives_audit_trail() || self.index.audit_shares.totals().all(is_bounded);
+        undivided <= VERSION_1_CAP as usize && is_total_bounded && are_chains_bounded
     }
 
     fn count_entry(&mut self, tenant: &TenantId, user: &UserId, subject: SubjectId) {
@@ -222,7 +249,14 @@ impl State {
         self.subjects.change((owner, subject), |known| known.entries += 1);
     }
 
-    fn uncount_entry(&mut self, subject: SubjectId) {
+    /// Keeps the link between a subject and its user until [`State::release_subject`] is called.
+    pub(crate) fn hold_subject(&mut self, subject: SubjectId) {
+        if let Some(owner) = self.index.subjects.get(&subject).cloned() {
+            self.subjects.change((owner, subject), |known| known.entries += 1);
+        }
+    }
+
+    pub(crate) fn release_subject(&mut self, subject: SubjectId) {
         let Some(owner) = self.index.subjects.get(&subject).cloned() else { return };
         let key = (owner, subject);
         match self.subjects.get(&key) {
@@ -235,11 +269,12 @@ impl State {
     pub(crate) fn unlink_subject(&mut self, subject: SubjectId) {
         if let Some(owner) = self.index.subjects.remove(&subject) {
             self.subjects.remove(&(owner, subject));
+            self.archived_subjects.remove(&subject);
         }
     }
 
     /// The target of a command, if it is not a meeting or a participant: the id of a key, an invitation, a shared
-    /// recording or a webhook, a stream's servers, or a person's subject number.
+    /// recording or a webhook, a stream's servers, the entries of a lost archive, or a person's subject number.
     fn about(&self, command: &Command) -> Option<String> {
         if let Command::CreateKey(key) = command {
             return Some(key.id.to_string());
@@ -255,6 +290,9 @@ impl State {
         }
         if let Command::Handover(command) = command {
             return Some(self.about_handover(command));
+        }
+        if let Command::Audit(AuditCommand::GiveUp { file }) = command {
+            return self.audit_archive_in(*file).map(|archive| format!("{}-{}", archive.first, archive.last));
         }
         if let Command::Share(command) = command {
             return Some(command.recording().to_string());
@@ -297,6 +335,11 @@ impl State {
         ensure(self.is_audit_bounded(), || "the audit trail is within its limits".to_owned())?;
         let known = self.subjects.keys().any(|(_, subject)| self.is_forgotten(*subject));
         ensure(!known, || "forgotten subjects are not linked to users".to_owned())?;
+        let are_linked = self.archived_subjects.keys().all(|subject| self.owner(*subject).is_some());
+        ensure(are_linked, || "archived subjects belong to users".to_owned())?;
+        let archived = self.audit_archives.get_max().map(|(last, _)| *last);
+        let is_ordered = archived.is_none_or(|last| self.audit.get_min().is_some_and(|(first, _)| *first > last));
+        ensure(is_ordered, || "the resident audit entries follow the archived ones".to_owned())?;
         ensure(self.forgot_at <= self.revision, || "the last entry that forgot somebody was applied".to_owned())
     }
 

@@ -74,7 +74,7 @@ impl State {
         let subjects: BTreeSet<_> = self.subjects(tenant, user).collect();
         let is_creation = |action: &str| matches!(action, "key.create" | "account.invite");
         // Entries from cluster version 1 are at the start of the trail, and are the only entries without a category.
-        let of_version_1 = self.audit(0).take_while(|entry| entry.category.is_none());
+        let of_version_1 = self.audit_with_evidence().take_while(|entry| entry.category.is_none());
         let theirs = of_version_1.filter(|entry| subjects.contains(&entry.subject) && is_creation(&entry.action));
         theirs.filter_map(|entry| entry.about.as_deref()).collect()
     }

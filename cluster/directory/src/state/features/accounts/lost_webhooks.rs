@@ -2,6 +2,8 @@
 //!
 //! That version stored neither the cause nor the maker. The audit trail has the maker, and has every other cause.
 
+use std::collections::BTreeSet;
+
 use super::makers::key_named;
 use super::user_types::is_admin;
 use crate::model::{AuditCategory, Author, TenantId, UserId};
@@ -30,14 +32,31 @@ impl State {
         makers
     }
 
-    /// The user or key that made a webhook, and the administrator behind it. `None` unless the trail is complete since
-    /// then, and shows that nobody else has changed the webhook and nobody has changed the administrator's role.
+    /// The sequence numbers of the audit entries on which a later restoration depends.
+    pub(crate) fn creations_of_lost_webhooks(&self) -> BTreeSet<u64> {
+        let lost = self.webhooks.values().filter(|one| one.disabled == Some(DisabledBy::AccountRemoval));
+        lost.filter_map(|one| Some(self.unchallenged_creation(one)?.0)).collect()
+    }
+
+    /// The user or key that made a webhook, and the person behind it, if that is an administrator now.
     fn undemoted_maker(&self, webhook: &Webhook) -> Option<(UserId, UserId)> {
+        let (tenant, (_, maker, person)) = (&webhook.tenant, self.unchallenged_creation(webhook)?);
+        let is_administrator = self.person(tenant, person).is_some_and(|one| is_admin(one.user_type.as_ref()))
+            && !self.is_former_administrator(tenant, person)
+            && self.disabled_at(tenant, person).is_none();
+        is_administrator.then(|| (maker.clone(), person.clone()))
+    }
+
+    /// The sequence number of a webhook's creation, the user or key that made it, and the person behind that. `None` unless
+    /// the trail is complete since then, and shows that nobody else has changed the webhook and nobody has changed the
+    /// person's role. Archived entries were checked when they left memory.
+    fn unchallenged_creation(&self, webhook: &Webhook) -> Option<(u64, &UserId, &UserId)> {
         let (tenant, id) = (&webhook.tenant, Some(webhook.id.to_string()));
-        let trail = self.audit(0).filter(|one| one.tenant == *tenant);
+        let trail = self.audit_with_evidence().filter(|one| one.tenant == *tenant);
         let trail = trail.filter(|one| one.category == Some(AuditCategory::Administration));
         let mut trail = trail.skip_while(|one| one.action != "webhook.create" || one.about != id);
-        let maker = self.owner(trail.next()?.subject)?;
+        let creation = trail.next()?;
+        let maker = self.owner(creation.subject)?;
         let person = key_named(maker).map_or(Some(maker), |key| self.person_behind(tenant, Secret::ApiKey(key)))?;
         let subjects: Vec<_> = self.subjects(tenant, person).map(|one| Some(one.number().to_string())).collect();
         let is_clear = trail.all(|one| {
@@ -49,9 +68,6 @@ impl State {
             };
             one.follows.is_none() && !has_other_cause
         });
-        let is_administrator = self.person(tenant, person).is_some_and(|one| is_admin(one.user_type.as_ref()))
-            && !self.is_former_administrator(tenant, person)
-            && self.disabled_at(tenant, person).is_none();
-        (is_clear && is_administrator).then(|| (maker.clone(), person.clone()))
+        is_clear.then_some((creation.sequence, maker, person))
     }
 }

@@ -1,4 +1,6 @@
-//! The limits of the audit trail.
+//! The limits of the audit trail in the cluster versions without archives.
+
+mod archives;
 
 use crate::model::{ApiKey, AuditCategory, AuditEntry, Author, ChainHash, KeyId, Pseudonym, SubjectId};
 use crate::state::tests::*;

@@ -227,8 +227,9 @@ impl State {
         let mut clients: Vec<&Participant> =
             self.records_of_guests(&identity.tenant, &identity.names).filter(is_client).collect();
         if !clients.is_empty() {
-            let theirs =
-                self.audit(0).filter(|entry| subjects.contains(&entry.subject) && entry.action == "meeting.join");
+            let theirs = self
+                .audit_with_evidence()
+                .filter(|entry| subjects.contains(&entry.subject) && entry.action == "meeting.join");
             let joined: BTreeSet<&ParticipantId> = theirs.flat_map(|entry| &entry.participants).collect();
             clients.retain(|one| joined.contains(&one.id));
         }
