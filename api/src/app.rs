@@ -44,12 +44,13 @@ use crate::ports::relays::Relays;
 use crate::ports::storage::Storage;
 use crate::room_bus::RoomBus;
 use crate::settings::Settings;
+use crate::transfers::paced::PacedStorage;
 use crate::weak_connections::WeakConnections;
 
 /// How often the search index is refreshed.
 const SEARCH_REFRESH: Duration = Duration::from_secs(10);
 
-/// The maximum number of concurrent uploads per participant and per node. Each takes a few megabytes of memory.
+/// The maximum number of concurrent uploads per participant and per node.
 const UPLOADS_PER_PARTICIPANT: u32 = 6;
 const UPLOADS_MAX: u32 = 200;
 
@@ -116,6 +117,8 @@ pub(crate) struct Inner {
     pub(crate) services: Services,
     /// The directory, with archived meetings.
     pub(crate) archives: Arc<Archives>,
+    /// The storage for content that a client reads at its own pace.
+    pub(crate) downloads: Arc<dyn Storage>,
     pub(crate) tokens: Tokens,
     pub(crate) passwords: Passwords,
     /// The queue for lists and indexed searches.
@@ -194,6 +197,7 @@ impl App {
         let path_prefix = settings.url.as_deref().map(path_of).unwrap_or_default().to_owned();
         Self(Arc::new(Inner {
             archives: Arc::new(Archives::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
+            downloads: Arc::new(PacedStorage::new(Arc::clone(&services.storage), settings.transfers.clone())),
             codes: Arc::new(Codes::new(&settings.secret, Arc::clone(&services.directory))),
             signing_secrets: SigningSecrets::new(&settings.secret),
             settings,

@@ -22,12 +22,14 @@ mod routes;
 mod server;
 pub mod settings;
 mod signalling;
+pub mod transfers;
 mod transports;
 pub mod weak_connections;
 pub mod web_client;
 
 pub use app::Services;
 pub use archives::{Archives, SealError};
+pub use http::client_stream::ClientSocket;
 pub use http::listener::{AddressLimit, AddressPermit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
 pub use http::policy::with_new_role;
 pub use http::redirect::HttpsRedirect;

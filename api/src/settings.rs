@@ -16,6 +16,7 @@ pub use crate::client_address::parse_proxy;
 pub use crate::limits::rate::Limits;
 use crate::ports::ldap::Ldap;
 use crate::ports::web::WebClient;
+use crate::transfers::Transfers;
 pub use webhooks::ReceiverRules;
 
 /// Settings of the HTTP server and of signalling.
@@ -54,6 +55,10 @@ pub struct Settings {
     /// Idle timeout: a connection is closed if no complete request head arrives within this time. It must exceed the
     /// idle timeout of proxies, which is usually a minute.
     pub next_request_within: Duration,
+    /// A long response is ended if its client takes no further piece within this time.
+    pub stall_timeout: Duration,
+    /// The memory budget of downloads and uploads.
+    pub transfers: Transfers,
     /// Whether the web client keeps an idle media connection to another node.
     pub warm_standby: bool,
     /// The largest video that clients should send, as the length of its shorter side in pixels.
@@ -118,6 +123,8 @@ impl Settings {
             proxies: Vec::new(),
             proxy_protocol: Vec::new(),
             next_request_within: Duration::from_secs(75),
+            stall_timeout: Duration::from_mins(1),
+            transfers: Transfers::default(),
             warm_standby: false,
             max_video_height: 2_160,
             url: None,

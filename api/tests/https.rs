@@ -26,28 +26,28 @@ use crate::support::{Answer, World, request};
 
 const SITE: &str = "https://meet.example.org";
 
-struct Port {
+pub(crate) struct Port {
     connections: mpsc::Sender<HttpsConnection>,
     stop: CancellationToken,
     server: JoinSet<()>,
 }
 
 impl Port {
-    async fn of(world: &World) -> Self {
+    pub(crate) async fn of(world: &World) -> Self {
         let ((connections, https), stop) = (HttpsListener::channel(), CancellationToken::new());
         let (plain, mut server) = (TcpListener::bind("127.0.0.1:0").await.unwrap(), JoinSet::new());
         server.spawn(world.server().with_https_on(https).run(plain, stop.clone()));
         Self { connections, stop, server }
     }
 
-    async fn connect(&self, version: HttpVersion) -> DuplexStream {
+    pub(crate) async fn connect(&self, version: HttpVersion) -> DuplexStream {
         let (near, far) = duplex(1 << 16);
         let connection = HttpsConnection { stream: Box::new(far), client: "192.0.2.7:1".parse().unwrap(), version };
         self.connections.send(connection).await.ok().unwrap();
         near
     }
 
-    async fn http2(&self) -> Client {
+    pub(crate) async fn http2(&self) -> Client {
         let stream = TokioIo::new(self.connect(HttpVersion::Http2).await);
         let mut builder = Builder::new(TokioExecutor::new());
         let (sender, running) = builder.initial_stream_window_size(1_024).handshake(stream).await.unwrap();
@@ -57,8 +57,8 @@ impl Port {
     }
 }
 
-struct Client {
-    sender: SendRequest<Body>,
+pub(crate) struct Client {
+    pub(crate) sender: SendRequest<Body>,
     connection: JoinSet<hyper::Result<()>>,
 }
 
@@ -70,7 +70,7 @@ impl Client {
         Answer { status: parts.status, headers: parts.headers, text }
     }
 
-    async fn ask(&self, method: &str, path: &str, body: Option<String>) -> Answer {
+    pub(crate) async fn ask(&self, method: &str, path: &str, body: Option<String>) -> Answer {
         self.send(request(method, &format!("{SITE}{path}"), None, body)).await
     }
 

@@ -33,6 +33,7 @@ mod signalling;
 mod sizes;
 mod socket_io;
 mod support;
+mod transfers;
 mod whip;
 
 /// Counts allocated bytes for the `cost` tests. No other test may run in their process meanwhile (`.cargo/config.toml`).

@@ -170,6 +170,14 @@ groups:
           summary: "{{ $labels.instance }} is running out of memory, so the cluster refuses new content."
           runbook: docs/operators/alerts.md#plenarymemorypressure
 
+      - alert: PlenaryTransfersRefused
+        expr: sum without (direction) (rate(plenary_transfers_refused_total[2m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses downloads or uploads, because its memory for transfers is used up."
+          runbook: docs/operators/alerts.md#plenarytransfersrefused
+
       - alert: PlenaryOpenFiles
         expr: process_open_fds{job=~"plenary.*"} / process_max_fds > 0.8
         for: 5m

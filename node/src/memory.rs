@@ -9,10 +9,12 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use plenary_api::features::whiteboards::Whiteboards;
+use plenary_api::transfers::Transfers;
 use plenary_cluster::raft::RaftNode;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
 use plenary_directory::state::{Command, MemoryPressure, QuotaCommand, State};
+use rustix::process::{Resource, getrlimit};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -66,6 +68,7 @@ pub(crate) struct MemoryGuard {
     /// The limit in bytes from the configuration, which replaces the system's.
     pub(crate) configured_limit: Option<u64>,
     pub(crate) whiteboards: Whiteboards,
+    pub(crate) transfers: Transfers,
     pub(crate) status: MemoryStatus,
 }
 
@@ -95,6 +98,8 @@ impl MemoryGuard {
             measured.notify_one();
             set_metrics(reading, level);
             self.whiteboards.limit_memory(usize::try_from(reading.limit / WHITEBOARD_DIVISOR).unwrap_or(usize::MAX));
+            let open_files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+            self.transfers.follow_memory(reading.used, reading.limit, open_files);
             if reading.limit.saturating_sub(reading.used) > AMPLE_BYTES && reading.used < reading.limit / 4 {
                 ticks::next(RELAXED_INTERVAL).await;
             }

@@ -51,9 +51,9 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt};
 use plenary_api::ports::peers::{PeerStream, Peers};
 use plenary_api::ports::storage::{Content, StorageError};
+use plenary_api::transfers::Transfers;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
-use tokio::sync::Semaphore;
 use uuid::Uuid;
 
 use self::bucket::unavailable;
@@ -67,9 +67,6 @@ pub(crate) use jobs::{Amount, Job, JobRequest, JobStatus};
 pub(crate) use replicator::{Rates, Replicator};
 pub(crate) use survey::{Condition, Survey};
 pub(crate) use throttle::Throttle;
-
-/// The maximum number of concurrent reads that this node forwards to other nodes. Each takes up to 256 KiB.
-const MAX_FORWARDED: usize = 1_000;
 
 /// How long a read waits for its next bytes before it fails.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -114,7 +111,8 @@ pub(crate) struct ObjectStorage {
     /// `storage.max_copies`.
     max_copies: usize,
     read_timeout: Duration,
-    forwarded: Arc<Semaphore>,
+    /// Each read and write counts towards this budget, but is never refused.
+    transfers: Transfers,
     findings: Arc<Findings>,
     jobs: Arc<Jobs>,
 }
@@ -127,9 +125,9 @@ impl ObjectStorage {
         disk: Backend,
         bucket: Option<Backend>,
         max_copies: usize,
+        transfers: Transfers,
     ) -> Self {
         let (disk, bucket) = (Verifier::new(disk, node), bucket.map(|bucket| Verifier::new(bucket, node)));
-        let forwarded = Arc::new(Semaphore::new(MAX_FORWARDED));
         Self {
             node,
             directory,
@@ -138,7 +136,7 @@ impl ObjectStorage {
             bucket,
             max_copies,
             read_timeout: READ_TIMEOUT,
-            forwarded,
+            transfers,
             findings: Arc::default(),
             jobs: Arc::default(),
         }
@@ -160,6 +158,7 @@ impl ObjectStorage {
         content: Content,
         size: Option<u64>,
     ) -> Result<StoredObject, StorageError> {
+        let _lease = self.transfers.reserve(self.bucket.as_ref().unwrap_or(&self.disk).backend.memory_of_write(size));
         match &self.bucket {
             Some(bucket) => self.write_to_bucket(&bucket.backend, id, content, size).await,
             None => self.write_copies(id, content, size).await,

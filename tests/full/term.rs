@@ -5,6 +5,7 @@ mod composites;
 mod cpu_limit;
 mod meetings;
 mod packs;
+mod playback;
 mod pollers;
 mod refused_joins;
 mod spool;

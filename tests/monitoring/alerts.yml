@@ -205,6 +205,15 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryMemoryPressure"}', value: 1 }] }
 
+  - name: PlenaryTransfersRefused
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_transfers_refused_total{job="plenary",instance="a",direction="download"}', values: 0x11 9x7 10+9x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryTransfersRefused"}', value: 1 }] }
+
   - name: PlenaryOpenFiles
     interval: 1m
     input_series:

@@ -41,6 +41,12 @@ impl TrackFile {
         self.len() == 0
     }
 
+    /// The number of its pieces.
+    #[must_use]
+    pub const fn piece_count(&self) -> usize {
+        self.pieces.len()
+    }
+
     /// The pieces that make up a range of the file, in order. The range is truncated at the end of the file.
     #[must_use]
     pub fn read(&self, range: Range<u64>) -> Vec<Piece> {

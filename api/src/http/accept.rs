@@ -22,7 +22,7 @@ use tower::{Service, ServiceExt, service_fn};
 
 use super::client_stream::ClientStream;
 use super::listener::{AddressLimit, ClientListener, HttpVersion, HttpsConnection, HttpsListener};
-use super::{http2, origin};
+use super::{flow, http2, origin};
 use crate::app::App;
 use crate::client_address::ClientAddress;
 use crate::input::path::tidy_uri;
@@ -75,7 +75,9 @@ pub(crate) async fn serve_https(listener: HttpsListener, router: Router, app: Ap
         match version {
             HttpVersion::Http1 => connections.spawn(serve_http1(stream, service, app.clone())),
             HttpVersion::Http2 => {
-                let service = limit_requests(service, Arc::clone(&requests), client);
+                let stall_timeout = app.settings.stall_timeout;
+                let service = limit_requests(service, Arc::clone(&requests), client)
+                    .map_response(move |response| flow::in_pieces(response, stall_timeout));
                 connections.spawn(http2::serve(stream, service, app.settings.next_request_within, app.shutdown.clone()))
             }
         };
@@ -121,16 +123,20 @@ where
         .timer(TokioTimer::new())
         .header_read_timeout(app.settings.next_request_within)
         .max_buf_size(MAX_BUFFER_BYTES);
-    let service = TowerToHyperService::new(service);
+    let stall_timeout = app.settings.stall_timeout;
+    let service =
+        TowerToHyperService::new(service.map_response(move |response| flow::in_pieces(response, stall_timeout)));
     let mut connection = pin!(builder.serve_connection(TokioIo::new(stream), service).with_upgrades());
-    let served = tokio::select! {
-        served = connection.as_mut() => served,
-        () = app.shutdown.cancelled() => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
+    let serving = async {
+        tokio::select! {
+            served = connection.as_mut() => served,
+            () = app.shutdown.cancelled() => {
+                connection.as_mut().graceful_shutdown();
+                connection.await
+            }
         }
     };
-    if let Err(error) = served {
+    if let Some(Err(error)) = flow::unless_stalled(serving).await {
         tracing::debug!(%error, "connection ended early");
     }
 }

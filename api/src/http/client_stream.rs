@@ -5,10 +5,13 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
+use socket2::SockRef;
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, ReadBuf};
+use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
+use super::flow;
 use super::listener::AddressPermit;
 use crate::ports::peers::ByteStream;
 
@@ -16,23 +19,53 @@ use crate::ports::peers::ByteStream;
 const SILENCE: Duration = Duration::from_secs(2);
 const REMAINDER: Duration = Duration::from_secs(10);
 
+/// The bytes that may wait in a socket before they are sent. Linux would otherwise buffer up to 4 MiB for a slow client.
+/// Bytes in flight don't count, so this does not limit the speed of a distant client.
+const MAX_UNSENT_BYTES: u32 = 32 << 10;
+
+/// The stream of a client.
+pub trait ClientSocket: ByteStream {
+    /// Lets each layer below buffer about this many bytes that it can't send yet.
+    fn limit_unsent(&mut self, bytes: u32);
+}
+
+impl ClientSocket for TcpStream {
+    fn limit_unsent(&mut self, bytes: u32) {
+        // This fails only if the connection is lost, which the next write reports.
+        let _ = SockRef::from(&*self).set_tcp_notsent_lowat(bytes);
+    }
+}
+
+impl ClientSocket for DuplexStream {
+    /// Its buffer has a fixed size.
+    fn limit_unsent(&mut self, _: u32) {}
+}
+
 /// A connection with a lingering close, so that the client receives everything that was sent to it.
 ///
 /// Closing a socket while data is still arriving resets the connection, and the client could lose the error response.
 /// Remaining data is therefore read and discarded for a while (RFC 9112 §9.6).
 pub(crate) struct ClientStream {
     /// `None` only during `drop`.
-    open: Option<(Box<dyn ByteStream>, Option<AddressPermit>)>,
+    open: Option<(Box<dyn ClientSocket>, Option<AddressPermit>)>,
     /// The client has closed its side.
     ended: bool,
+    is_limited: bool,
 }
 
 impl ClientStream {
-    pub(crate) const fn new(stream: Box<dyn ByteStream>, permit: Option<AddressPermit>) -> Self {
-        Self { open: Some((stream, permit)), ended: false }
+    pub(crate) const fn new(stream: Box<dyn ClientSocket>, permit: Option<AddressPermit>) -> Self {
+        Self { open: Some((stream, permit)), ended: false, is_limited: false }
     }
 
-    fn stream(&mut self) -> io::Result<Pin<&mut Box<dyn ByteStream>>> {
+    pub(super) fn limit_unsent(&mut self) {
+        if let Some((stream, _)) = &mut self.open {
+            stream.limit_unsent(MAX_UNSENT_BYTES);
+        }
+        self.is_limited = true;
+    }
+
+    fn stream(&mut self) -> io::Result<Pin<&mut Box<dyn ClientSocket>>> {
         let open = self.open.as_mut().ok_or(io::ErrorKind::NotConnected)?;
         Ok(Pin::new(&mut open.0))
     }
@@ -51,7 +84,7 @@ impl Drop for ClientStream {
     }
 }
 
-async fn discard_remainder(mut stream: Box<dyn ByteStream>) {
+async fn discard_remainder(mut stream: Box<dyn ClientSocket>) {
     let discarded = async {
         let mut bytes = [0; 4096];
         stream.shutdown().await?;
@@ -94,6 +127,10 @@ impl AsyncWrite for ClientStream {
         cx: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
+        // Only from the first long response on, so that the socket still absorbs the bursts of a WebSocket.
+        if !self.is_limited && flow::is_sending() {
+            self.limit_unsent();
+        }
         self.stream()?.poll_write_vectored(cx, parts)
     }
 

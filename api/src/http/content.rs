@@ -1,6 +1,8 @@
 //! Responses with stored content, with support for range requests (RFC 9110 §14).
 
+use std::convert::Infallible;
 use std::ops::Range;
+use std::time::Duration;
 
 use axum::body::Body;
 use axum::extract::FromRequestParts;
@@ -11,9 +13,23 @@ use axum::response::{IntoResponse, Response};
 use http_range_header::parse_range_header;
 use percent_encoding::percent_decode_str;
 
+use super::endpoint::LimitedAction;
 use super::entity_tag::Condition;
 use super::problem::{Code, Problem};
+use crate::app::App;
+use crate::client_address::ClientAddress;
 use crate::ports::storage::{Content, StorageError};
+use crate::transfers::{Refused, Transfer, Transfers};
+
+/// The `Retry-After` time if the budget for transfers is used up.
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+
+impl From<Refused> for Problem {
+    fn from(_: Refused) -> Self {
+        let message = "this node is transferring too many files: try again after the time in `Retry-After`";
+        Self { retry_after: Some(RETRY_AFTER), ..Self::new(Code::NodeFull, message) }
+    }
+}
 
 /// The key from a signed link; `None` if the request uses a token instead.
 pub(crate) fn key_of_link(parts: &Parts) -> Option<String> {
@@ -23,14 +39,39 @@ pub(crate) fn key_of_link(parts: &Parts) -> Option<String> {
 }
 
 /// Extracts the range and the conditions of a request for stored content.
-#[derive(FromRequestParts)]
 pub(crate) struct ContentRequest {
     method: Method,
     headers: HeaderMap,
+    transfers: Transfers,
+    /// `None` for a slide, which is never refused. All its readers share one image in memory.
+    client: Option<ClientAddress>,
+    extra_memory: u64,
+}
+
+impl FromRequestParts<App> for ContentRequest {
+    type Rejection = Infallible;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
+        let client = ClientAddress::from_request_parts(parts, app).await?;
+        let is_slide = parts.extensions.get::<LimitedAction>() == Some(&LimitedAction::Slide);
+        Ok(Self {
+            method: parts.method.clone(),
+            headers: parts.headers.clone(),
+            transfers: app.settings.transfers.clone(),
+            client: (!is_slide).then_some(client),
+            extra_memory: 0,
+        })
+    }
 }
 
 impl ContentRequest {
-    /// Returns the content or the requested range. `tag` is its entity tag, and `read` reads a range.
+    /// For content whose download takes so many bytes more than that of one object.
+    pub(crate) fn with_memory(self, extra_memory: u64) -> Self {
+        Self { extra_memory, ..self }
+    }
+
+    /// Returns the content or the requested range. `tag` is its entity tag, and `read` reads a range, usually
+    /// from `App::downloads`.
     ///
     /// A range beyond the end is an error. The response has no body if the client's cached copy is current.
     pub(crate) async fn respond<F>(
@@ -48,8 +89,15 @@ impl ContentRequest {
             let Ok(range) = self.wanted_range(tag, size) else { return Ok(unsatisfiable(size)) };
             let part = range.clone().unwrap_or(0..size);
             let length = part.end - part.start;
-            let is_read = self.method != Method::HEAD;
-            let body = if is_read { Body::from_stream(read(part.clone()).await?) } else { Body::empty() };
+            let body = if self.method == Method::HEAD {
+                Body::empty()
+            } else if let Some(client) = &self.client {
+                let lease =
+                    self.transfers.admit(client, Transfer::Download { length, extra_memory: self.extra_memory })?;
+                Body::from_stream(lease.for_stream(read(part.clone()).await?))
+            } else {
+                Body::from_stream(read(part.clone()).await?)
+            };
             let mut response = body.into_response();
             response.headers_mut().insert(CONTENT_LENGTH, length.into());
             if range.is_some() {

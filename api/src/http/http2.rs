@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tower::Service;
 
 use super::client_stream::ClientStream;
+use super::flow;
 
 /// The concurrent requests of a connection. RFC 9113 §6.5.2 recommends at least 100.
 const MAX_STREAMS: u32 = 100;
@@ -40,10 +41,11 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Serves requests until the connection has had none for `idle_timeout`, or until `stop` is cancelled. Open requests
 /// still get their responses.
-pub(super) async fn serve<S>(stream: ClientStream, service: S, idle_timeout: Duration, stop: CancellationToken)
+pub(super) async fn serve<S>(mut stream: ClientStream, service: S, idle_timeout: Duration, stop: CancellationToken)
 where
     S: Service<Request<Incoming>, Response = Response, Error = Infallible, Future: Send> + Clone + Send + 'static,
 {
+    stream.limit_unsent();
     let streams = Streams::default();
     let changes = streams.0.subscribe();
     let mut builder = Builder::new(streams.clone());
@@ -68,8 +70,8 @@ where
     }
 }
 
-/// Runs and counts the streams of a connection. A stream's task ends with the connection, or when the last part of its
-/// response is queued.
+/// Runs and counts the streams of a connection. A stream's task ends with the connection, when the last part of its
+/// response is queued, or when its client stalls.
 #[derive(Clone, Default)]
 struct Streams(watch::Sender<u32>);
 
@@ -90,7 +92,7 @@ impl<F: Future<Output = ()> + Send + 'static> Executor<F> for Streams {
         self.0.send_modify(|open| *open += 1);
         let counted = OpenStream(self.clone());
         TokioExecutor::new().execute(async move {
-            stream.await;
+            flow::unless_stalled(stream).await;
             drop(counted);
         });
     }

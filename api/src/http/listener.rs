@@ -10,10 +10,10 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Mutex, mpsc};
 use tokio::task::JoinSet;
 
+use super::client_stream::ClientSocket;
 use super::proxy_protocol;
 use crate::client_address::{ClientAddress, is_trusted};
 use crate::limits::concurrency::{ConcurrencyLimit, Permit};
-use crate::ports::peers::ByteStream;
 
 /// Delay before the next `accept` after the system refused one, usually because the process has no free file
 /// descriptors.
@@ -127,7 +127,7 @@ pub enum HttpVersion {
 /// A connection whose TLS handshake is complete.
 pub struct HttpsConnection {
     /// The decrypted stream.
-    pub stream: Box<dyn ByteStream>,
+    pub stream: Box<dyn ClientSocket>,
     pub client: SocketAddr,
     pub version: HttpVersion,
 }

@@ -9,7 +9,7 @@ use std::iter::once;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use axum::body::{Body, Bytes};
+use axum::body::{Body, Bytes, HttpBody};
 use axum::http::HeaderValue;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
@@ -21,11 +21,13 @@ use plenary_directory::model::{FileContent, MeetingId};
 use serde::Serialize;
 use serde_json::json;
 
+use super::problem::Problem;
 use super::response::{ApiResponse, Paged, Streamed};
 use super::revision::REVISION;
 use crate::app::App;
 use crate::limits::background::{Background, Interrupted};
 use crate::ports::storage::{Content, Storage};
+use crate::transfers::Transfer;
 
 /// A chunk is complete once it reaches this many bytes. Parts are never split.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -123,7 +125,7 @@ pub(crate) async fn slow_json<R>(
     revision: u64,
     prepare: impl FnOnce() -> JsonParts<R> + Send + 'static,
 ) -> Result<Streamed<R>, Interrupted> {
-    Ok(json_response(revision, export(app, meeting, || prepare().0).await?))
+    Ok(json_response(revision, body(app, app.exports.clone(), meeting, Box::new(|| prepare().0)).await?))
 }
 
 fn envelope(data: Parts, end: String) -> Parts {
@@ -140,8 +142,14 @@ pub(crate) async fn export(
     app: &App,
     meeting: MeetingId,
     prepare: impl FnOnce() -> Parts + Send + 'static,
-) -> Result<Body, Interrupted> {
-    body(app, app.exports.clone(), meeting, Box::new(prepare)).await
+) -> Result<Body, Problem> {
+    let body = body(app, app.exports.clone(), meeting, Box::new(prepare)).await?;
+    // A single chunk costs no more than any other response.
+    if body.size_hint().exact().is_some() {
+        return Ok(body);
+    }
+    let lease = app.settings.transfers.admit(&meeting, Transfer::Export)?;
+    Ok(Body::from_stream(lease.for_stream(body.into_data_stream())))
 }
 
 async fn body(
@@ -161,7 +169,7 @@ async fn body(
             queue.run_for(meeting.to_string(), move || Some(next_chunk(rest))).await.map_err(io::Error::other)
         }
     });
-    let storage = Arc::clone(&app.services.storage);
+    let storage = Arc::clone(&app.downloads);
     let content = stream::iter([Ok(first)]).chain(later).map_ok(move |Chunk { text, file }| {
         let file = file.map(|file| encoded(Arc::clone(&storage), file));
         stream::iter([Ok(Bytes::from(text))]).chain(stream::iter(file).flatten())

@@ -47,3 +47,9 @@ pub trait Storage: Send + Sync + 'static {
     /// Reads a range of an object. Fails over to another replica if necessary.
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>>;
 }
+
+impl std::fmt::Debug for dyn Storage {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Storage")
+    }
+}

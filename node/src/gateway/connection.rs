@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
-use plenary_api::AddressPermit;
+use plenary_api::{AddressPermit, ClientSocket};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
@@ -25,6 +25,14 @@ impl Connection {
     #[must_use]
     pub fn socket(&self) -> &TcpStream {
         self.stream.get_ref().0
+    }
+}
+
+impl ClientSocket for Connection {
+    fn limit_unsent(&mut self, bytes: u32) {
+        let (socket, tls) = self.stream.get_mut();
+        socket.limit_unsent(bytes);
+        tls.set_buffer_limit(Some(bytes as usize));
     }
 }
 

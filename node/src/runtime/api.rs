@@ -50,7 +50,8 @@ impl Parts {
             let clock = self.raft.agreed_clock();
             tasks.spawn("LDAP users", |cancelled| review::run(servers, self.directory(), clock, cancelled));
         }
-        let defaults = Settings { ldap: ldap.map(|servers| servers as _), ..defaults };
+        let defaults =
+            Settings { ldap: ldap.map(|servers| servers as _), transfers: self.transfers.clone(), ..defaults };
         let connectivity = Arc::clone(&self.connectivity);
         let metrics = Exporter {
             recorded: self.metrics.clone(),

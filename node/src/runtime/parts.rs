@@ -8,6 +8,7 @@ use metrics_exporter_prometheus::PrometheusHandle;
 use plenary_api::balance::{LoadLimits, Loads};
 use plenary_api::features::whiteboards::Whiteboards;
 use plenary_api::room_bus::RoomBus;
+use plenary_api::transfers::Transfers;
 use plenary_api::weak_connections::WeakConnections;
 use plenary_cluster::raft::{Options, RaftNode};
 use plenary_directory::clock::Clock;
@@ -60,6 +61,7 @@ pub(super) struct Parts {
     pub(super) workers: Workers,
     pub(super) media: Arc<MediaAdapter>,
     pub(super) memory: MemoryStatus,
+    pub(super) transfers: Transfers,
     pub(super) metrics: PrometheusHandle,
 }
 
@@ -165,6 +167,7 @@ impl Parts {
             workers,
             media,
             memory: MemoryStatus::default(),
+            transfers: Transfers::default(),
             metrics,
         };
         Ok((parts, state_at_start))

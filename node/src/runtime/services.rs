@@ -188,6 +188,7 @@ impl Parts {
             directory: Arc::clone(&self.raft),
             configured_limit: self.config.memory.limit_bytes(),
             whiteboards: self.peer_requests.whiteboards.clone(),
+            transfers: self.transfers.clone(),
             status: self.memory.clone(),
         };
         tasks.spawn("memory guard", |cancelled| guard.run(cancelled));
@@ -246,7 +247,15 @@ impl Parts {
             (!config.bucket.name.is_empty()).then(|| Backend::in_bucket(&config.bucket, self.identity.cluster()));
         let bucket = bucket.transpose().context("`storage.bucket`")?;
         let peers = self.peer_streams(StreamKind::Object);
-        let storage = ObjectStorage::new(self.id(), self.directory(), peers, disk, bucket, config.copies());
+        let storage = ObjectStorage::new(
+            self.id(),
+            self.directory(),
+            peers,
+            disk,
+            bucket,
+            config.copies(),
+            self.transfers.clone(),
+        );
         self.peer_requests.storage.get_or_init(|| storage.clone());
         let rates = storage::Rates { copy: config.copy_bytes_per_second(), scrub: config.scrub_bytes_per_second() };
         let replicator = Replicator::new(storage.clone(), rates, storage::Timing::default());

@@ -3,7 +3,7 @@
 use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io;
 use std::ops::Range;
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::{DirBuilderExt, FileExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
@@ -20,13 +20,13 @@ use plenary_api::ports::storage::Content;
 use plenary_directory::model::{NodeId, ObjectId, Timestamp};
 use rustix::fs::statvfs;
 use serde::{Deserialize, Serialize};
-use tokio::io::{AsyncReadExt, AsyncSeekExt, AsyncWriteExt};
+use tokio::io::AsyncWriteExt;
 use tokio::runtime::Handle;
-use tokio_util::io::ReaderStream;
+use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
 use super::bucket::{Clients, describe};
-use super::checksums::{ChecksumBuilder, Checksums};
+use super::checksums::{BLOCK, ChecksumBuilder, Checksums};
 use crate::config::Bucket;
 
 /// The size of the chunks written to a disk.
@@ -38,9 +38,6 @@ const BUCKET_PART: usize = 5 << 20;
 
 /// How many parts of an object are uploaded concurrently.
 const MAX_CONCURRENT_PARTS: usize = 2;
-
-/// The size of the chunks read from a disk.
-const READ_SIZE: usize = 128 << 10;
 
 /// The disk space that is left free for other uses. The cluster's store refuses changes below 64 MiB.
 const RESERVED_SPACE: u64 = 1 << 30;
@@ -224,6 +221,11 @@ impl Backend {
         self.folder.as_deref().map_or(Ok(()), |folder| check_room(folder, size))
     }
 
+    /// The memory for writing an object of this size: the parts that are being stored, and the next one.
+    pub(super) fn memory_of_write(&self, size: Option<u64>) -> u64 {
+        size.unwrap_or(u64::MAX).min(((MAX_CONCURRENT_PARTS + 1) * self.part) as u64)
+    }
+
     /// Starts writing an object. `size` is its size, if known.
     pub(crate) fn write(&self, id: ObjectId, size: Option<u64>) -> Result<BackendWriter, Fault> {
         self.check_room(size.unwrap_or(0))?;
@@ -241,13 +243,8 @@ impl Backend {
         if range.is_empty() {
             return Ok(stream::empty().boxed());
         }
-        let length = found.range.end - found.range.start;
         match found.payload {
-            GetResultPayload::File(file, _) => {
-                let mut file = tokio::fs::File::from_std(file);
-                file.seek(io::SeekFrom::Start(found.range.start)).await.map_err(Fault::failed)?;
-                Ok(ReaderStream::with_capacity(file.take(length), READ_SIZE).boxed())
-            }
+            GetResultPayload::File(file, _) => Ok(read_blocks(file, found.range)),
             GetResultPayload::Stream(parts) => {
                 let backend = self.clone();
                 Ok(parts.inspect_err(move |_| backend.count_error()).map_err(io::Error::from).boxed())
@@ -354,6 +351,24 @@ impl Drop for BackendWriter {
             });
         }
     }
+}
+
+/// Reads a range of a file in parts of one block, which can be verified without being copied.
+fn read_blocks(file: File, range: Range<u64>) -> Content {
+    let read = |file: File, left: Range<u64>| {
+        let mut part = vec![0; usize::try_from(left.end - left.start).map_or(BLOCK, |length| length.min(BLOCK))];
+        file.read_exact_at(&mut part, left.start)?;
+        let left = left.start + part.len() as u64..left.end;
+        io::Result::Ok(Some((Bytes::from(part), (file, left))))
+    };
+    let next = move |(file, left): (File, Range<u64>)| async move {
+        if left.is_empty() {
+            Ok(None)
+        } else {
+            spawn_blocking(move || read(file, left)).await.map_err(io::Error::from)?
+        }
+    };
+    stream::try_unfold((file, range), next).boxed()
 }
 
 /// Whether `size` more bytes fit on the disk of a folder while leaving the reserve free.

@@ -17,8 +17,8 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use plenary_api::ports::storage::{Content, DAMAGED, LOST, StorageError};
+use plenary_api::transfers::{Lease, memory_of_read};
 use plenary_directory::model::{NodeId, NodeStatus, ObjectId, ObjectPlace, StoredObject};
-use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::backend::{Fault, listed};
@@ -52,8 +52,7 @@ struct Reading {
     /// The sources in the order in which they are asked next; the last one is sending. A source that has failed is asked
     /// again for later bytes, since two copies can be damaged in different blocks.
     sources: VecDeque<Source>,
-    /// Held while reading from another node.
-    _permit: Option<OwnedSemaphorePermit>,
+    _lease: Lease,
 }
 
 impl ObjectStorage {
@@ -80,19 +79,13 @@ impl ObjectStorage {
         object: StoredObject,
         range: Range<u64>,
     ) -> Result<Content, StorageError> {
-        let is_forwarded = nodes.first().is_some_and(|node| *node != self.node);
-        let permit = is_forwarded.then(|| self.reader_permit()).transpose()?;
+        let lease = self.transfers.reserve(memory_of_read(&object, range.end.saturating_sub(range.start)));
         let bucket = self.bucket.as_ref().map(|_| Source::Bucket);
         let sources: VecDeque<Source> = nodes.iter().copied().map(Source::Node).chain(bucket).collect();
         let (storage, content) = (self.clone(), stream::empty().boxed());
-        let mut reading = Reading { storage, object, left: range, content, sources, _permit: permit };
+        let mut reading = Reading { storage, object, left: range, content, sources, _lease: lease };
         reading.content = reading.next_source(None).await?;
         Ok(stream::try_unfold(reading, Reading::next_part).boxed())
-    }
-
-    fn reader_permit(&self) -> Result<OwnedSemaphorePermit, StorageError> {
-        let busy = |_| StorageError::Unavailable("this node is forwarding too many downloads at the moment".to_owned());
-        Arc::clone(&self.forwarded).try_acquire_owned().map_err(busy)
     }
 
     /// The nodes that have a copy, in order of preference: this one first, those that seem down last.

@@ -159,7 +159,7 @@ impl Cluster {
             let folder = tempfile::tempdir().expect("a folder");
             let disk = Backend::on_disk(folder.path()).expect("a backend");
             let (directory, peers) = (Arc::clone(&directory) as _, Arc::clone(&network) as _);
-            let mut storage = ObjectStorage::new(node, directory, peers, disk, bucket.clone(), 3);
+            let mut storage = ObjectStorage::new(node, directory, peers, disk, bucket.clone(), 3, Transfers::default());
             // A busy machine must not change which copy is read.
             storage.read_timeout = Duration::from_hours(1);
             network.nodes.lock().insert(node, storage.clone());

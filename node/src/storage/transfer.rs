@@ -4,6 +4,8 @@
 use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
+use std::pin::pin;
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::{SinkExt, StreamExt, stream};
@@ -12,14 +14,19 @@ use plenary_api::ports::storage::Content;
 use plenary_directory::model::ObjectId;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use tokio::time::timeout;
 use tokio_util::codec::{Framed, LengthDelimitedCodec};
 
 use super::ObjectStorage;
-use super::backend::{Backend, Fault};
+use super::backend::Fault;
+use super::checksums::BLOCK;
 use super::summary::Expected;
 
 /// The maximum size of a part.
 const MAX_PART: usize = 1 << 20;
+
+/// How long another node may leave a part unread while this node is short of memory for transfers.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The first message of a stream.
 #[derive(Debug, Serialize, Deserialize)]
@@ -138,9 +145,9 @@ pub(super) async fn resolve(stream: PeerStream, object: ObjectId) -> Result<(), 
 pub(super) async fn serve(storage: &ObjectStorage, stream: PeerStream) {
     let mut frames = frames(stream);
     let served = match receive(&mut frames).await {
-        Ok(Request::Write { object, size }) => take(&storage.disk.backend, &mut frames, object, size).await,
+        Ok(Request::Write { object, size }) => take(storage, &mut frames, object, size).await,
         Ok(Request::Read { object, start, end, expected }) => {
-            give(&mut frames, storage.open_here(object, expected, start..end).await).await
+            give(storage, &mut frames, object, expected, start..end).await
         }
         Ok(Request::FindInBucket { object }) => {
             let answer: Answer = match &storage.bucket {
@@ -165,7 +172,9 @@ fn answer_to<T>(result: &Result<T, Fault>) -> Answer {
     result.as_ref().map_or_else(|fault| Err(fault.clone()), |_| Ok(()))
 }
 
-async fn take(backend: &Backend, frames: &mut Frames, object: ObjectId, size: Option<u64>) -> Result<(), Fault> {
+async fn take(storage: &ObjectStorage, frames: &mut Frames, object: ObjectId, size: Option<u64>) -> Result<(), Fault> {
+    let backend = &storage.disk.backend;
+    let _lease = storage.transfers.reserve(backend.memory_of_write(size));
     let begun = backend.write(object, size);
     send(frames, &answer_to(&begun)).await?;
     let mut writer = begun?;
@@ -183,12 +192,29 @@ async fn take(backend: &Backend, frames: &mut Frames, object: ObjectId, size: Op
     written
 }
 
-async fn give(frames: &mut Frames, found: Result<Content, Fault>) -> Result<(), Fault> {
+async fn give(
+    storage: &ObjectStorage,
+    frames: &mut Frames,
+    object: ObjectId,
+    expected: Option<Expected>,
+    range: Range<u64>,
+) -> Result<(), Fault> {
+    // A part is in memory twice: as a frame, and as QUIC's copy until it is acknowledged.
+    let _lease = storage.transfers.reserve(2 * range.end.saturating_sub(range.start).min(BLOCK as u64));
+    let found = storage.open_here(object, expected, range).await;
     send(frames, &answer_to(&found)).await?;
     let mut content = found?;
     while let Some(part) = content.next().await {
         // Flush each part, so that the reader gets all blocks before a damaged one.
-        frames.send(part.map_err(Fault::failed)?).await.map_err(Fault::failed)?;
+        let mut sending = pin!(frames.send(part.map_err(Fault::failed)?));
+        loop {
+            match timeout(PATIENCE, &mut sending).await {
+                Ok(sent) => break sent.map_err(Fault::failed)?,
+                // The reader of verified content asks again for the rest. Unverified content is for a new copy.
+                Err(_) if expected.is_some() && storage.transfers.is_reserve_strained() => return Err(Fault::silent()),
+                Err(_) => {}
+            }
+        }
     }
     frames.send(Bytes::new()).await.map_err(Fault::failed)
 }

@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use plenary_api::ports::storage::Content;
 use plenary_directory::model::{NodeId, ObjectId};
 use rustix::io::Errno;
-use tokio::sync::watch;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -27,6 +27,9 @@ const DAMAGE_REMEMBERED: Duration = Duration::from_mins(1);
 
 /// The number of objects in a bucket whose checksums are cached. Those of a 4 GiB recording take 64 KiB.
 const MAX_CACHED: usize = 64;
+
+/// How many reads from a disk can begin simultaneously. Each takes a thread and a block, however little it returns.
+const MAX_BEGINNING: usize = 32;
 
 /// Verified content. It ends with [`Fault::Damaged`] at the first damaged block.
 pub(super) type Verified = BoxStream<'static, Result<Bytes, Fault>>;
@@ -44,6 +47,7 @@ pub(super) struct Verifier {
     /// The checksums last read from a bucket, oldest first. A player requests many ranges of the same object, and each
     /// would otherwise cost a second request. For a disk, the operating system has a cache.
     cache: Arc<Mutex<VecDeque<(ObjectId, Checksums)>>>,
+    beginning: Arc<Semaphore>,
 }
 
 /// The copies that are being read whole because they have no checksums yet.
@@ -55,7 +59,9 @@ struct Verifications {
 
 impl Verifier {
     pub(super) fn new(backend: Backend, node: NodeId) -> Self {
-        Self { backend, node, running: Arc::default(), cache: Arc::default() }
+        // A bucket that is slow for one read must not delay the others.
+        let beginning = Semaphore::new(if backend.folder().is_some() { MAX_BEGINNING } else { Semaphore::MAX_PERMITS });
+        Self { backend, node, running: Arc::default(), cache: Arc::default(), beginning: Arc::new(beginning) }
     }
 
     /// Reads a range. The first block is verified before this returns, so that a client can still get an error status.
@@ -64,6 +70,7 @@ impl Verifier {
             return self.backend.read(id, range).await.map(|_| stream::empty().boxed());
         }
         let checksums = self.checksums(id, expected).await?;
+        let _turn = self.beginning.acquire().await.expect("the semaphore is never closed");
         let block = BLOCK as u64;
         let left = range.start / block * block..range.end.next_multiple_of(block).min(expected.size);
         let source = self.backend.read(id, left.clone()).await?;
@@ -181,18 +188,27 @@ impl Blocks {
         let (offset, node) = (self.left.start, self.node);
         let within_block = |at: u64| usize::try_from(at.saturating_sub(offset)).map_or(BLOCK, |at| at.min(BLOCK));
         let length = within_block(self.left.end);
-        while self.buffer.len() < length {
-            let part = self.source.try_next().await.map_err(|error| read_fault(&error, node))?;
-            // A source that ends early without an error is truncated.
-            self.buffer.extend_from_slice(&part.ok_or(Fault::Damaged { node })?);
-        }
-        let block = self.buffer.split_to(length).freeze();
+        let block = self.read(length).await?;
         if !self.is_intact(offset, &block) {
             return Err(Fault::Damaged { node });
         }
         self.left.start += length as u64;
         let wanted = within_block(self.range.start).min(length)..within_block(self.range.end).min(length);
         Ok(Some(block.slice(wanted)))
+    }
+
+    async fn read(&mut self, length: usize) -> Result<Bytes, Fault> {
+        let node = self.node;
+        while self.buffer.len() < length {
+            let part = self.source.try_next().await.map_err(|error| read_fault(&error, node))?;
+            // A source that ends early without an error is truncated.
+            let part = part.ok_or(Fault::Damaged { node })?;
+            if self.buffer.is_empty() && part.len() == length {
+                return Ok(part);
+            }
+            self.buffer.extend_from_slice(&part);
+        }
+        Ok(self.buffer.split_to(length).freeze())
     }
 
     fn is_intact(&self, offset: u64, block: &Bytes) -> bool {

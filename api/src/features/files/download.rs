@@ -126,7 +126,7 @@ pub(crate) async fn read(
         Reader::Link(app, _) => (app, true),
     };
     let (tag, digest) = (names::hex(&content.sha256[..16]), BASE64_STANDARD.encode(content.sha256));
-    let (storage, size) = (&app.services.storage, content.size);
+    let (storage, size) = (&app.downloads, content.size);
     let mut response = wanted.respond(&tag, size, |range| read_file(app, storage, &file, content, range)).await?;
     if response.status() == StatusCode::RANGE_NOT_SATISFIABLE {
         return Ok(StoredFile(response));

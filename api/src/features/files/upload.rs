@@ -20,6 +20,7 @@ use uuid::Uuid;
 use super::view::{SharedFile, UploadedFiles};
 use super::{media_types, names};
 use crate::auth::Action;
+use crate::client_address::ClientAddress;
 use crate::http::envelope::RequestContext;
 use crate::http::fields::Fields;
 use crate::http::participation::ParticipantRequest;
@@ -29,6 +30,7 @@ use crate::http::response::{ApiResponse, Created};
 use crate::input::encoding::{media_type, parameter};
 use crate::limits::concurrency::Full;
 use crate::ports::storage::{Content, StorageError};
+use crate::transfers::Transfer;
 
 /// The `Retry-After` time if the storage or this node is busy.
 pub(crate) const RETRY_AFTER: Duration = Duration::from_secs(5);
@@ -73,6 +75,7 @@ impl<S: Send + Sync> FromRequest<S> for UploadBody {
 /// Stores the files of a request in the meeting. Their owner can then send them with a message.
 pub(crate) async fn upload(
     request: ParticipantRequest,
+    address: ClientAddress,
     query: Parameters,
     Extension(context): Extension<RequestContext>,
     UploadBody { headers, body }: UploadBody,
@@ -85,8 +88,16 @@ pub(crate) async fn upload(
     let length = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
     // Allow for the overhead of a multipart form.
     request.check_size(length.unwrap_or(0).saturating_sub(10_000))?;
-    let mut uploads =
-        Uploads { request: &request, context: &context, participant, whiteboard, files: Vec::new(), revision: 0 };
+    let _lease = request.app.settings.transfers.admit(&address, Transfer::Upload(length))?;
+    let mut uploads = Uploads {
+        request: &request,
+        context: &context,
+        address,
+        participant,
+        whiteboard,
+        files: Vec::new(),
+        revision: 0,
+    };
     let mut has_text = false;
     if let Some(boundary) = form_boundary(&headers)? {
         let beside_files = Arc::<AtomicUsize>::default();
@@ -134,6 +145,7 @@ pub(crate) async fn upload(
 struct Uploads<'r> {
     request: &'r ParticipantRequest,
     context: &'r RequestContext,
+    address: ClientAddress,
     participant: ParticipantId,
     whiteboard: Option<WhiteboardId>,
     /// The files stored so far.
@@ -155,6 +167,8 @@ impl Uploads<'_> {
     {
         let (request, name) = (self.request, names::clean(name));
         let app = &request.app;
+        // The storage's buffers count only from now on, and a form's client chooses when that is.
+        drop(app.settings.transfers.admit(&self.address, Transfer::Upload(Some(0)))?);
         let start = Arc::<Mutex<Vec<u8>>>::default();
         let content = with_start_in(Arc::clone(&start), limited(content, app.settings.largest_file));
         let object = app.services.storage.write(content, length).await.map_err(|error| request.explain(error))?;

@@ -57,7 +57,7 @@ async fn download(
     let unready = || Problem::new(Code::NotFound, "this document has no content: check its `status`");
     let object = state.object(request.id, find(&request, &state, id)?).ok_or_else(unready)?.clone();
     drop(state);
-    let (tag, storage) = (names::hex(&object.sha256[..16]), &request.app.services.storage);
+    let (tag, storage) = (names::hex(&object.sha256[..16]), &request.app.downloads);
     let mut response = wanted.respond(&tag, object.size, |range| storage.read(object.clone(), range)).await?;
     if response.status() != StatusCode::RANGE_NOT_SATISFIABLE {
         let headers = [(CONTENT_TYPE, "application/octet-stream"), (CONTENT_SECURITY_POLICY, POLICY)];

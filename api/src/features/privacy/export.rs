@@ -27,6 +27,7 @@ use crate::http::personal_data::Subject;
 use crate::http::problem::Problem;
 use crate::http::response::{ApiResponse, Streamed};
 use crate::http::streamed::json_response;
+use crate::transfers::Transfer;
 
 /// A chunk is sent as soon as it reaches this size.
 const CHUNK_BYTES: usize = 64 * 1024;
@@ -91,6 +92,7 @@ pub(crate) async fn export(
     recipient: Recipient,
 ) -> Result<Streamed<ApiResponse<PersonalData>>, Problem> {
     let (revision, owner) = (state.revision(), tenant.to_string());
+    let lease = app.settings.transfers.admit(&owner, Transfer::Export)?;
     let (app, items, text) = (app.clone(), VecDeque::new(), Vec::new());
     let export = Export {
         app,
@@ -114,7 +116,7 @@ pub(crate) async fn export(
         let next = move || export.next_chunk().map(|chunk| (chunk, (export, owner)));
         Ok::<_, BoxError>(app.exports.run_for(turn, next).await?)
     });
-    Ok(json_response(revision, Body::from_stream(chunks)))
+    Ok(json_response(revision, Body::from_stream(lease.for_stream(chunks))))
 }
 
 fn has_archives(state: &State, meeting: MeetingId) -> bool {

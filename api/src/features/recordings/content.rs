@@ -16,7 +16,7 @@ use super::media::{composed_index_of, index_of};
 use super::reader::Reader;
 use super::saved_name::{SavedFile, saved_name};
 use super::summary::composed_file;
-use super::track::read_file;
+use super::track::{memory_of_download, read_file};
 use crate::app::App;
 use crate::auth::{RecordingLink, TokenError};
 use crate::client_address::ClientAddress;
@@ -92,7 +92,7 @@ pub(crate) async fn read(
         return Err(Problem::new(Code::AccessDenied, message));
     }
     let index = index_of(app, &state, &recording).await?;
-    let storage = &app.services.storage;
+    let storage = &app.downloads;
     let track = index.tracks().iter().find(|track| track.file_name() == request.file);
     let whiteboard = index.whiteboards().iter().find(|whiteboard| whiteboard.file_name() == request.file);
     let track = track.map(|track| (track.file(), SavedFile::Track(track), track.media_type()));
@@ -105,7 +105,7 @@ pub(crate) async fn read(
         let tag = format!("{}-{}", recording.index.map(|index| index.to_string()).unwrap_or_default(), request.file);
         let directory = Arc::clone(&app.archives) as _;
         let read = |range| ready(read_file(storage, &directory, &state, &recording, &file, range));
-        let response = wanted.respond(&tag, file.len(), read).await?;
+        let response = wanted.with_memory(memory_of_download(&file)).respond(&tag, file.len(), read).await?;
         let name = saved_name(&state, &recording, &index, &saved);
         return Ok(finish(response, &name, media_type));
     }

@@ -26,7 +26,7 @@ pub(super) async fn read(
     wanted: ContentRequest,
 ) -> Result<StoredFile, Problem> {
     let (state, recording, _) = reader.find(consistency, id).await?;
-    let storage = &*reader.app.services.storage;
+    let storage = &*reader.app.downloads;
     let mut response = Response::new(Body::empty());
     if let Some(file) = composed_file(&recording)
         && let Some(video) = state.object(recording.meeting, file)

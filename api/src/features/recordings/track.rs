@@ -91,6 +91,11 @@ pub fn read_file(
     Ok(chunks.boxed())
 }
 
+/// The most memory that [`read_file`] needs for its list of sources.
+pub(super) const fn memory_of_download(file: &TrackFile) -> u64 {
+    (2 * file.piece_count() * size_of::<Source>()) as u64
+}
+
 impl PartRange {
     fn find(state: &State, recording: &Recording, number: u32, left: Range<u64>) -> Option<Self> {
         let part = *state.part(recording, number)?;

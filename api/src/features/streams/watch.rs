@@ -19,10 +19,13 @@ use super::link::digest_of;
 use super::view::stream_state;
 use crate::app::App;
 use crate::auth::credential::Credential;
+use crate::client_address::ClientAddress;
 use crate::features::branding::routes::logo_response;
 use crate::features::branding::view::BrandingView;
 use crate::http::assets::watch_page;
 use crate::http::path::Path;
+use crate::http::problem::Problem;
+use crate::transfers::Transfer;
 
 /// For everything that can change with the next segment.
 const BRIEFLY: &str = "public, max-age=1";
@@ -71,12 +74,12 @@ fn without_slash(secret: &str) -> Response {
     (StatusCode::PERMANENT_REDIRECT, [(LOCATION, page.as_str()), (CACHE_CONTROL, IMMUTABLE)]).into_response()
 }
 
-async fn file(app: App, Path((secret, name)): Path<(String, String)>) -> Response {
-    let found = find(&app, &secret, name).await;
+async fn file(app: App, client: ClientAddress, Path((secret, name)): Path<(String, String)>) -> Response {
+    let found = find(&app, client, &secret, name).await;
     for_any_origin(found.unwrap_or_else(|| (StatusCode::NOT_FOUND, [(CACHE_CONTROL, BRIEFLY)]).into_response()))
 }
 
-async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
+async fn find(app: &App, client: ClientAddress, secret: &str, name: String) -> Option<Response> {
     let (state, link) = (app.directory().read_local(), digest_of(secret));
     Credential::WatchLink(link).check(&state, app.services.clock.now()).ok()?;
     let meeting = state.listed_meeting(state.watched_meeting(link)?)?;
@@ -91,7 +94,18 @@ async fn find(app: &App, secret: &str, name: String) -> Option<Response> {
         (_, "ts") => ("video/mp2t", IMMUTABLE),
         _ => return None,
     };
-    let content = app.services.encoders.read(link, meeting.id, name).await?;
+    let is_segment = name.ends_with(".ts");
+    let mut content = app.services.encoders.read(link, meeting.id, name).await?;
+    if is_segment {
+        match app
+            .settings
+            .transfers
+            .admit(&client, Transfer::Download { length: content.len() as u64, extra_memory: 0 })
+        {
+            Ok(lease) => content = lease.for_bytes(content),
+            Err(refused) => return Some(Problem::from(refused).into_response()),
+        }
+    }
     Some(([(CONTENT_TYPE, media_type), (CACHE_CONTROL, caching)], content).into_response())
 }
 

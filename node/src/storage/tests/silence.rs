@@ -28,6 +28,20 @@ async fn a_read_passes_nodes_that_are_silent_from_the_start_or_fall_silent() {
 }
 
 #[tokio::test]
+async fn a_node_that_is_short_of_memory_ends_an_unread_stream_and_the_read_continues_later() {
+    let (cluster, content) = (Cluster::of_three().await, content(3_000_000));
+    let object = cluster.store(&content, || ()).await.expect("stored");
+    let reader = cluster.storages.iter().find(|one| !object.place.nodes().contains(&one.node)).expect("one has none");
+    let transfers = &cluster.storages[0].transfers;
+    transfers.follow_memory(0, 1_000_000_000, u64::MAX);
+    // This is the whole reserve.
+    let _others = transfers.reserve(90_000_000);
+    let parts = reader.read(object.clone(), 0..object.size).await.expect("begun");
+    until("the stream ends", async || !transfers.is_reserve_strained()).await;
+    assert!(parts.try_collect::<Vec<Bytes>>().await.expect("read").concat() == content);
+}
+
+#[tokio::test]
 async fn a_read_from_a_silent_bucket_has_a_deadline() {
     crate::install_crypto();
     let silent = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.expect("a port");

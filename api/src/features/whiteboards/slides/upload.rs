@@ -63,6 +63,7 @@ pub(super) async fn add(
     request.check_size(0)?;
     let sender = uploader.map_or_else(|| meeting.to_string(), |me| me.to_string());
     let _place = app.uploads.take(sender).map_err(too_many)?;
+    let _lease = app.settings.transfers.reserve(SlideSize::Small.bytes_max() + SlideSize::Large.bytes_max());
     let boundary = form_boundary(&headers)?.ok_or_else(|| {
         let message = "send a form (`multipart/form-data`) with the fields `small`, `large` and `text`";
         Problem::of_field(Code::ValidationFailed, "Content-Type", "invalid", message)

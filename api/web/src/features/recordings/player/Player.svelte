@@ -3,6 +3,7 @@
   import { onMount } from 'svelte';
 
   import { type CaptionSize, loadPrefs, savePrefs } from '../../../storage/prefs';
+  import { text } from '../../../text';
   import Avatar from '../../../ui/Avatar.svelte';
   import Icon from '../../../ui/Icon.svelte';
   import { useShortcuts } from '../../../ui/shortcuts';
@@ -139,7 +140,11 @@
         {name}
       </span>
     {/if}
-    {#if playback.isWaiting && playback.isPlaying}<p class="note" role="status">{words.loading}</p>{/if}
+    {#if playback.isRefused}
+      <p class="note" role="status" data-testid="refused">{text.queue.busy} {words.loading}</p>
+    {:else if playback.isWaiting && playback.isPlaying}
+      <p class="note" role="status">{words.loading}</p>
+    {/if}
     {#if hasCaptions}<CaptionLines {lines} {size} />{/if}
     {#if !playback.isPlaying}<span class="start" data-testid="start"><Icon name="play" size={32} /></span>{/if}
   </div>

@@ -5,6 +5,7 @@ import { untrack } from 'svelte';
 import { localUrl } from '../../../rest/link';
 import { ElementPool, type LoadedMedium } from './element-pool.svelte';
 import { COMPOSITE, fileTime, isSameFile, mediaOf, select, skipGap, type Medium } from './media';
+import { probe } from './probe';
 import { Timelines } from './timelines.svelte';
 
 /** How often the elements are compared with the clock. */
@@ -36,6 +37,8 @@ export class Playback {
   isPlaying = $state(false);
   /** A needed file is still loading. */
   isWaiting = $state(false);
+  /** The server has refused a file for now, and the player will ask again. */
+  isRefused = $state(false);
   speed = $state(1);
   volume = $state(1);
   isMuted = $state(false);
@@ -55,6 +58,8 @@ export class Playback {
   #linkedAt = Date.now();
   #askedAt = 0;
   #renewal: Promise<void> | undefined;
+  /** The names of the files that got a second attempt. */
+  #retried: readonly string[] = [];
 
   /** `renew` fetches the recording with new links. */
   constructor(
@@ -130,8 +135,28 @@ export class Playback {
     await this.#renewLinks();
     // The file has been reloaded or replaced in the meantime.
     if (this.loaded[index] !== file) return;
-    if (this.#hasNewerLink(file)) this.#load(file.medium);
+    const isWorthAnother = this.#hasNewerLink(file) || (await this.#mayLoadLater(file));
+    if (this.loaded[index] !== file) return;
+    if (isWorthAnother) this.#load(file.medium);
     else this.leaveOut([file.medium.name]);
+  }
+
+  /** Asks the server why a file has failed, since elements don't tell, and waits for as long as it says. */
+  async #mayLoadLater({ medium: { name }, url }: LoadedMedium): Promise<boolean> {
+    const answer = await probe(url);
+    if (answer === 'failed') return false;
+    if (answer === 'available') {
+      // The server may have had room again just now. Otherwise the browser can't decode the file.
+      const isFirst = !this.#retried.includes(name);
+      if (isFirst) this.#retried = [...this.#retried, name];
+      return isFirst;
+    }
+    this.#retried = this.#retried.filter((other) => other !== name);
+    this.isRefused = true;
+    // Spread the viewers who were refused together.
+    await new Promise((resolve) => setTimeout(resolve, answer.retryAfterMs * (1 + Math.random())));
+    this.#waitsSince = undefined;
+    return true;
   }
 
   /** Goes on without files that can't be played. */
@@ -143,7 +168,7 @@ export class Playback {
 
   /** Retries the files that failed. */
   retry(): void {
-    this.failed = [];
+    [this.failed, this.#retried] = [[], []];
     this.update();
   }
 
@@ -162,6 +187,7 @@ export class Playback {
     const isUsed = ({ kind }: Medium): boolean => !document.hidden || kind === 'sound' || kind === 'composite';
     const missing = needed.filter((medium) => isUsed(medium) && !this.#isReady(medium, at));
     this.isWaiting = missing.length > 0;
+    this.isRefused &&= this.isWaiting;
     const runs = this.isPlaying && !this.isWaiting;
     this.#runsSince = runs ? performance.now() : undefined;
     this.#refreshLinks(missing);

@@ -217,6 +217,28 @@ it('gets new links when the old ones have expired', async () => {
   ]);
 });
 
+it('waits for a server that has no room for the download, and then plays', async () => {
+  let isFull = true;
+  const refusal = (): Response =>
+    Response.json({ code: 'NODE_FULL' }, { status: 503, headers: { 'retry-after': '5' } });
+  vi.stubGlobal('fetch', () => Promise.resolve(isFull ? refusal() : new Response('')));
+  const index = ELEMENTS.indexOf('audio');
+  [element('microphone').readyState, loadsUpTo] = [0, 0];
+  clickPlay();
+  for (let attempt = 0; attempt < 5; attempt++) {
+    const before = playback.loaded[index];
+    void playback.fail(index);
+    while (playback.loaded[index] === before) await vi.advanceTimersByTimeAsync(500);
+    expect([playback.isRefused, playback.failed]).toEqual([true, []]);
+  }
+  [isFull, loadsUpTo] = [false, 4];
+  await playback.fail(index);
+  pass(3);
+  expect([playback.isRefused, playback.failed, Math.round(playback.position / 1000)]).toEqual([false, [], 3]);
+  await playback.fail(index);
+  expect(playback.failed, 'the fault is not that of the server').toEqual(['microphone']);
+});
+
 it('replaces an old link when its file has to load more, although the page has got newer ones all the time', () => {
   for (let minute = 1; minute <= 6; minute++) {
     pass(60);
