@@ -109,6 +109,7 @@ async fn a_person_who_is_only_in_archives_is_found_and_erased_without_reading_th
     let (host, new) =
         (world.token("bob"), json!({"meeting_name": "M", "meeting_type": "instant", "guests_allowed": true}));
     let path = format!("meeting/{}", world.meeting(&host, &new).await);
+    succeed(&world, "POST", &format!("{path}/start"), Some(&host), json!({})).await;
     succeed(&world, "POST", &format!("{path}/join"), Some(&guest), json!({})).await;
     succeed(&world, "POST", &format!("{path}/end"), Some(&host), json!({})).await;
     succeed(&world, "DELETE", &path, Some(&host), Value::Null).await;

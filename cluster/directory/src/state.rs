@@ -83,11 +83,11 @@ pub use features::analytics::engagement::{Attendance, can_contribute, engagement
 use features::analytics::screen_sharing::SharingTime;
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
 use features::attendance::{Return, StoredOccurrence};
-pub use features::audit::AUDIT_ENTRIES_MAX;
 use features::audit::archives::ArchivedSubject;
 pub use features::audit::archives::{AUDIT_ARCHIVE_ENTRIES, AUDIT_TRAIL, AuditArchive};
 pub use features::audit::command::AuditCommand;
 pub use features::audit::filter::AuditFilter;
+pub use features::audit::jobs::AUDIT_JOB;
 use features::audit::{AuditChain, SubjectLink};
 pub use features::branding::LOGO_BYTES_MAX;
 pub use features::breakouts::rejection::BreakoutRejection;

@@ -311,9 +311,6 @@ impl AdminServer {
         if let Some(message) = time_jump::warning(&state, self.directory.time()) {
             warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::TimeJump, message });
         }
-        if let Some(message) = audit::archiver::warning(&state) {
-            warnings.push(warnings::NodeWarning { node, kind: warnings::WarningKind::AuditTrail, message });
-        }
         let site = self.url.as_deref().filter(|_| self.certificates.is_some());
         Status {
             https_port: site.and_then(|url| reqwest::Url::parse(url).ok()?.port_or_known_default()),

@@ -28,10 +28,8 @@ pub enum WarningKind {
     Certificate,
     /// Only the node itself reports this.
     Keys,
-    /// Retention waits after a jump of the clock. This and the following kinds concern the whole cluster.
+    /// Retention waits after a jump of the clock. This and the next kind concern the whole cluster.
     TimeJump,
-    /// The audit trail will drop entries unless they are archived.
-    AuditTrail,
     /// Files are lost or at risk. The command adds these from a survey, which takes longer than the status.
     Files,
 }

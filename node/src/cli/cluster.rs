@@ -207,7 +207,7 @@ fn table(status: &Status) -> Result<String, std::fmt::Error> {
         writeln!(text, "{id:>6}  {role:<8} {state:<8} {http:<22} {control:<22} {version:<14} {host:<12} {load}")?;
     }
     for warning in &status.warnings {
-        if matches!(warning.kind, WarningKind::Files | WarningKind::TimeJump | WarningKind::AuditTrail) {
+        if matches!(warning.kind, WarningKind::Files | WarningKind::TimeJump) {
             writeln!(text, "warning: {}", warning.message)?;
         } else {
             writeln!(text, "warning: node {}: {}", warning.node, warning.message)?;

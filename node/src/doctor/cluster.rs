@@ -80,7 +80,6 @@ fn warnings(warnings: &[NodeWarning]) -> Vec<Finding> {
             WarningKind::TimeJump => {
                 ("retention", Level::Problem, "old data is kept for now; a wrong clock would delete new data too")
             }
-            WarningKind::AuditTrail => ("audit trail", Level::Problem, "the entries of the busiest people and tenants"),
             // These have checks of their own, which say more.
             WarningKind::Certificate | WarningKind::Files => return None,
         };

@@ -26,6 +26,7 @@ async fn hold_class(cluster: &Cluster, rest: &Rest, class: usize) -> Result<()> 
     let new = json!({"meeting_name": "Algebra", "meeting_type": "instant"});
     let created = host.post("/api/meeting", new).await?.success()?;
     let path = &format!("/api/meeting/{}", created["data"]["id"].as_str().context("an id")?);
+    host.post(&format!("{path}/start"), json!({})).await?.success()?;
     let attend = async |seat: usize| -> Result<()> {
         let student = user(cluster, rest, &format!("student-{class}-{seat}"), "student")?;
         student.post(&format!("{path}/join"), json!({})).await?.success()?;
@@ -96,7 +97,8 @@ async fn the_joins_of_20000_people_stay_verifiable_and_erasable() -> Result<()> 
     cluster.node(1).command(&["backup", &backup]).await?;
     cluster.kill(1);
     fs::remove_dir_all(cluster.node(1).data_dir())?;
-    cluster.node(1).command(&["restore", &backup]).await?;
+    let config = cluster.node(1).folder().join("node.toml").display().to_string();
+    cluster.node(1).command(&["restore", &backup, "--config", &config]).await?;
     cluster.restart(1).await?;
     ensure!(cluster.node(1).command(&["audit", "verify"]).await? == exported);
 

@@ -1,24 +1,24 @@
 //! The leader moves the oldest entries of the audit trail into archives, and deletes those whose retention period is over.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use plenary_api::auth::DEFAULT_TENANT;
 use plenary_api::features::audit::archives;
+use plenary_api::features::jobs::Fault;
 use plenary_api::ports::storage::Storage;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::Author;
-use plenary_directory::state::{AUDIT_ARCHIVE_ENTRIES, AUDIT_ENTRIES_MAX, AuditCommand, Command, State};
+use plenary_directory::state::{AUDIT_ARCHIVE_ENTRIES, AUDIT_JOB, AuditCommand, Command};
 use tokio_util::sync::CancellationToken;
 
+use crate::features::jobs::{Failure, Jobs};
 use crate::ticks;
 
 /// The interval between two passes.
 const INTERVAL: Duration = Duration::from_secs(1);
-
-/// How long to wait after an archive could not be written.
-const RETRY_AFTER: Duration = Duration::from_secs(15);
 
 pub(crate) struct AuditArchiver {
     pub(crate) directory: Arc<dyn Directory>,
@@ -31,13 +31,14 @@ pub(crate) struct AuditArchiver {
 impl AuditArchiver {
     /// Runs until cancelled.
     pub(crate) async fn run(self, cancelled: CancellationToken) {
+        let jobs = Jobs::new(Arc::clone(&self.directory), self.clock.clone());
         let work = async {
             loop {
                 ticks::next(INTERVAL).await;
                 self.report();
                 if self.is_leader() {
                     self.expire().await;
-                    self.seal_due().await;
+                    self.seal_due(&jobs).await;
                 }
             }
         };
@@ -55,15 +56,15 @@ impl AuditArchiver {
         metrics::gauge!("plenary_audit_archives").set(state.audit_archive_count() as f64);
     }
 
-    async fn seal_due(&self) {
-        while self.is_leader() {
+    async fn seal_due(&self, jobs: &Jobs) {
+        while self.is_leader() && jobs.is_due(&self.directory.read_local(), AUDIT_JOB) {
             match archives::seal(&*self.directory, &*self.storage, AUDIT_ARCHIVE_ENTRIES).await {
                 Ok(true) => self.report(),
-                Ok(false) => return,
+                Ok(false) => return jobs.replace(AUDIT_JOB.queue, &BTreeSet::new()).await,
                 Err(error) => {
                     metrics::counter!("plenary_history_write_failures_total").increment(1);
-                    tracing::debug!(%error, "could not archive the audit trail; its entries stay in memory");
-                    return tokio::time::sleep(RETRY_AFTER).await;
+                    let failure = Failure { fault: Fault::Service, cause: error.to_string(), epoch: None };
+                    return jobs.fail(&[AUDIT_JOB], &failure).await;
                 }
             }
         }
@@ -83,29 +84,47 @@ impl AuditArchiver {
     }
 }
 
-/// The cause and the fix, if the trail is more than half full and archiving is what should empty it.
-pub(crate) fn warning(state: &State) -> Option<String> {
-    let resident = state.audit_len();
-    let is_late = resident > AUDIT_ENTRIES_MAX / 2 && state.audit_backlog(AUDIT_ARCHIVE_ENTRIES).next().is_some();
-    is_late.then(|| {
-        format!(
-            "{resident} audit entries are not archived, and the trail drops entries at {AUDIT_ENTRIES_MAX}: repair the \
-             bucket or free disk space, so that archives can be stored"
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
     use plenary_directory::local::Local;
     use plenary_directory::model::Timestamp;
+    use plenary_directory::state::JobCommand;
 
     use super::*;
     use crate::features::recordings::testing::Memory;
 
     const HOUR: i64 = 3_600_000;
+
+    #[tokio::test]
+    async fn archives_that_cannot_be_stored_are_a_backlog_until_the_storage_returns() {
+        let clock = Clock::from_fn(|| Timestamp::from_millis(HOUR));
+        let (directory, storage) = (Arc::new(Local::single(clock.clone(), 1)), Arc::new(Memory::default()));
+        let jobs = Jobs::new(Arc::clone(&directory) as _, clock.clone());
+        let archiver = AuditArchiver {
+            directory: Arc::clone(&directory) as _,
+            storage: Arc::clone(&storage) as _,
+            clock,
+            retention: None,
+        };
+        let author = Arc::new(Author::automatic("campus".parse().expect("a tenant")));
+        for _ in 0..=3 * AUDIT_ARCHIVE_ENTRIES {
+            directory.propose_for(Some(Arc::clone(&author)), None, Command::RecordKeyReplacement).await.unwrap();
+        }
+        let backlog = || {
+            let backlog = directory.read_local().backlog(AUDIT_JOB.queue, None, Timestamp::from_millis(HOUR));
+            (backlog.waiting, backlog.retrying)
+        };
+        storage.set_room(Some(0));
+        archiver.seal_due(&jobs).await;
+        assert_eq!(backlog(), (2, 1));
+        storage.set_room(None);
+        directory.propose(None, Command::Job(JobCommand::Retry { queue: None, tenant: None })).await.unwrap();
+        archiver.seal_due(&jobs).await;
+        let state = directory.read_local();
+        assert_eq!((backlog(), state.audit_archive_count(), state.job(AUDIT_JOB)), ((0, 0), 2, None));
+    }
 
     #[tokio::test]
     async fn retention_deletes_whole_days_and_waits_after_a_jump_of_the_clock() {

@@ -73,7 +73,7 @@ impl Memory {
         *self.hanging.lock() = Some(object);
     }
 
-    pub(super) fn set_room(&self, room: Option<u64>) {
+    pub(crate) fn set_room(&self, room: Option<u64>) {
         *self.room.lock() = room;
     }
 

@@ -13,6 +13,7 @@ export const jobsText = translated('jobs', {
   queues: {
     composites: 'Combined videos',
     joining: 'Joining of recordings',
+    audit: 'Archiving of the audit trail',
     archives: 'Archives',
     callbacks: 'Callbacks to learning platforms',
     webhooks: 'Webhook events',

@@ -1868,6 +1868,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: 'الفيديوهات المدمجة',
       joining: 'ضمّ التسجيلات',
+      audit: 'أرشفة سجل التدقيق',
       archives: 'الأرشيفات',
       callbacks: 'إشعارات منصات التعلّم',
       webhooks: 'أحداث خطافات الويب',

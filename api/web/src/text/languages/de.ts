@@ -1941,6 +1941,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: 'Gesamtvideos',
       joining: 'Zusammenfügen von Aufzeichnungen',
+      audit: 'Archivierung des Audit-Protokolls',
       archives: 'Archive',
       callbacks: 'Rückmeldungen an Lernplattformen',
       webhooks: 'Webhook-Ereignisse',

@@ -1942,6 +1942,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: 'Videos combinados',
       joining: 'Unión de grabaciones',
+      audit: 'Archivado de la auditoría',
       archives: 'Archivado',
       callbacks: 'Avisos a plataformas de aprendizaje',
       webhooks: 'Eventos de webhooks',

@@ -1965,6 +1965,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: 'Vidéos combinées',
       joining: 'Assemblage des enregistrements',
+      audit: 'Archivage du journal d’audit',
       archives: 'Archivage',
       callbacks: 'Rappels aux plateformes d’apprentissage',
       webhooks: 'Événements des webhooks',

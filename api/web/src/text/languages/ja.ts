@@ -1831,6 +1831,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: '統合動画',
       joining: '録画の結合',
+      audit: '監査ログのアーカイブ',
       archives: 'アーカイブ',
       callbacks: '学習プラットフォームへのコールバック',
       webhooks: 'Webhookイベント',

@@ -1929,6 +1929,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: 'Vídeos combinados',
       joining: 'Junção de gravações',
+      audit: 'Arquivamento da auditoria',
       archives: 'Arquivamento',
       callbacks: 'Avisos a plataformas de ensino',
       webhooks: 'Eventos de webhooks',

@@ -1763,6 +1763,7 @@ export const portal: PortalTexts = {
     queues: {
       composites: '合成视频',
       joining: '录制内容合并',
+      audit: '审计日志归档',
       archives: '归档',
       callbacks: '学习平台回调',
       webhooks: 'Webhook 事件',

@@ -7,6 +7,7 @@
 pub(crate) mod archives;
 pub(crate) mod command;
 pub(crate) mod filter;
+pub(crate) mod jobs;
 mod layouts;
 mod retention;
 
@@ -39,7 +40,7 @@ const fn cap(category: AuditCategory) -> u32 {
 }
 
 /// The maximum number of resident entries across all tenants, about 80 MB. Above this limit, the longest chain evicts.
-pub const AUDIT_ENTRIES_MAX: usize = 200 * THOUSAND as usize;
+const AUDIT_ENTRIES_MAX: usize = 200 * THOUSAND as usize;
 
 /// The number of entries that a full trail evicts at once, if it has archives. An eviction invalidates the archive that
 /// is being written, so evicting for each new entry would keep the trail from ever recovering.

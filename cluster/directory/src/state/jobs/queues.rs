@@ -6,7 +6,7 @@ use super::{Backlog, Backoff, Job};
 use crate::format::enum_layout;
 use crate::model::TenantId;
 use crate::state::State;
-use crate::state::features::{mail, platforms, recordings, webhooks};
+use crate::state::features::{audit, mail, platforms, recordings, webhooks};
 
 /// Adds a tenant's jobs to a backlog. `None` stands for all tenants.
 type Count = fn(&State, Option<&TenantId>, &mut Backlog);
@@ -78,6 +78,8 @@ queues! {
     3 since 6: Callbacks("callbacks") => platforms::callbacks::QUEUE,
     4 since 6: Webhooks("webhooks") => webhooks::jobs::QUEUE,
     5 since 6: Mail("mail") => mail::jobs::QUEUE,
+    /// Archives of the audit trail.
+    6 since 6: Audit("audit") => audit::jobs::QUEUE,
 }
 
 impl Queue {

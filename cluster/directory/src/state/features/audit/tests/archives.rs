@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
+use super::super::AUDIT_ENTRIES_MAX;
 use super::super::archives::DAY_MS;
 use super::{author, create_key};
 use crate::model::{AuditEntry, Author, ChainHash, KeyId, ObjectId, ObjectPlace, StoredObject, SubjectId};
 use crate::record::measure;
 use crate::state::tests::*;
-use crate::state::{AUDIT_ENTRIES_MAX, AuditArchive, AuditCommand, AuditFilter, MeetingPatch, RowError};
+use crate::state::{AuditArchive, AuditCommand, AuditFilter, MeetingPatch, RowError};
 
 /// The number of entries in an archive.
 const SIZE: usize = 5;
