@@ -49,6 +49,7 @@ fn judge(queue: Queue, backlog: &Backlog, now: Timestamp) -> Option<Finding> {
 
 const fn affected(queue: Queue) -> &'static str {
     match queue {
+        Queue::Recordings => "these recordings can't be played, and get gaps if a spool fills up",
         Queue::Composites => "people without the right to a recording's tracks can't play it",
         Queue::Joining => "nobody yet, but these meetings stay in memory",
         Queue::Archives => "meetings stay in memory, and erasures and retention wait",

@@ -11,6 +11,7 @@ export const jobsText = translated('jobs', {
   failed: 'Failed',
   oldest: 'Waiting since',
   queues: {
+    recordings: 'Storing of recordings',
     composites: 'Combined videos',
     joining: 'Joining of recordings',
     audit: 'Archiving of the audit trail',

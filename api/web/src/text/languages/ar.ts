@@ -1866,6 +1866,7 @@ export const portal: PortalTexts = {
     failed: 'فشلت',
     oldest: 'تنتظر منذ',
     queues: {
+      recordings: 'تخزين التسجيلات',
       composites: 'الفيديوهات المدمجة',
       joining: 'ضمّ التسجيلات',
       audit: 'أرشفة سجل التدقيق',

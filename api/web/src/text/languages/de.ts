@@ -1939,6 +1939,7 @@ export const portal: PortalTexts = {
     failed: 'Fehlgeschlagen',
     oldest: 'Wartet seit',
     queues: {
+      recordings: 'Speichern von Aufzeichnungen',
       composites: 'Gesamtvideos',
       joining: 'Zusammenfügen von Aufzeichnungen',
       audit: 'Archivierung des Audit-Protokolls',

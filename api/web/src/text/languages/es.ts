@@ -1940,6 +1940,7 @@ export const portal: PortalTexts = {
     failed: 'Con error',
     oldest: 'En espera desde',
     queues: {
+      recordings: 'Almacenamiento de grabaciones',
       composites: 'Videos combinados',
       joining: 'Unión de grabaciones',
       audit: 'Archivado de la auditoría',

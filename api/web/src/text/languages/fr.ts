@@ -1963,6 +1963,7 @@ export const portal: PortalTexts = {
     failed: 'En échec',
     oldest: 'En attente depuis',
     queues: {
+      recordings: 'Stockage des enregistrements',
       composites: 'Vidéos combinées',
       joining: 'Assemblage des enregistrements',
       audit: 'Archivage du journal d’audit',

@@ -1829,6 +1829,7 @@ export const portal: PortalTexts = {
     failed: '失敗',
     oldest: '待機開始',
     queues: {
+      recordings: '録画の保存',
       composites: '統合動画',
       joining: '録画の結合',
       audit: '監査ログのアーカイブ',

@@ -1927,6 +1927,7 @@ export const portal: PortalTexts = {
     failed: 'Com falha',
     oldest: 'Aguardando desde',
     queues: {
+      recordings: 'Armazenamento de gravações',
       composites: 'Vídeos combinados',
       joining: 'Junção de gravações',
       audit: 'Arquivamento da auditoria',

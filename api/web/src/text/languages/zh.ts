@@ -1761,6 +1761,7 @@ export const portal: PortalTexts = {
     failed: '失败',
     oldest: '开始等待时间',
     queues: {
+      recordings: '录制内容存储',
       composites: '合成视频',
       joining: '录制内容合并',
       audit: '审计日志归档',

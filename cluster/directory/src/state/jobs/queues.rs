@@ -69,6 +69,8 @@ macro_rules! queues {
 
 // The numbers are stored. docs/contributors/background-work.md says what else a new queue needs.
 queues! {
+    /// Recordings whose parts wait in a spool, or that are being made playable.
+    7 since 6: Recordings("recordings") => recordings::jobs::RECORDINGS,
     0 since 6: Composites("composites") => recordings::jobs::COMPOSITES,
     /// Recordings whose parts are copied into one object.
     1 since 6: Joining("joining") => recordings::jobs::JOINING,

@@ -1,5 +1,6 @@
-//! The queues of composites and of joining.
+//! The queues of recordings that are being stored, of composites, and of joining.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -16,6 +17,9 @@ const HEAD_START: Duration = Duration::from_secs(5);
 
 /// The maximum number of failed composites that one command queues again.
 const RETRIES_MAX: usize = 10_000;
+
+/// Nodes retry these within seconds, and never give one up.
+pub(crate) const RECORDINGS: Declaration = Declaration { count: Some(count_unstored), ..Declaration::RECORDED };
 
 pub(crate) const COMPOSITES: Declaration =
     Declaration { count: Some(count_composites), retry, release, patience: PATIENCE, ..Declaration::RECORDED };
@@ -100,6 +104,21 @@ fn count<'s>(
             Some(record) => backlog.add_recorded(record),
             None => backlog.add(recording.ended_at, None),
         }
+    }
+}
+
+/// Counts the recordings that have parts in a spool, or are not playable yet.
+fn count_unstored(state: &State, tenant: Option<&TenantId>, backlog: &mut Backlog) {
+    // It is not known since when a finished recording is being processed again.
+    let ended = state.recordings_to_process().map(|one| (one, one.ended_at.filter(|_| one.index.is_none())));
+    let mut waiting: BTreeMap<RecordingId, _> = ended.map(|(one, since)| (one.id, (one, since))).collect();
+    for (one, time, _) in state.all_spooled_parts() {
+        let spooled = one.started_at.after(Duration::from_millis(time.end));
+        let (_, since) = waiting.entry(one.id).or_insert((one, None));
+        *since = Some(since.map_or(spooled, |since| since.min(spooled)));
+    }
+    for (one, since) in waiting.into_values().filter(|(one, _)| state.is_in_tenant(one.meeting, tenant)) {
+        backlog.add(since, one.problem.as_deref());
     }
 }
 

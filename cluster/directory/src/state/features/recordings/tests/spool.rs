@@ -58,8 +58,12 @@ impl Log {
 fn a_recording_waits_for_the_spool_of_its_former_node() {
     let (mut log, epoch) = Log::with_spool();
     assert_eq!([log.spool(epoch, 2), log.spool(epoch, 2)], [Applied::Done, Applied::Done]);
+    let backlog = |log: &Log| log.state.backlog(crate::state::Queue::Recordings, None, log.state.now());
+    let spooled_at = Timestamp::from_millis(log.the_recording(1).started_at.millis() + 18_000);
+    assert_eq!((backlog(&log).waiting, backlog(&log).oldest), (1, Some(spooled_at)));
     log.hand_over_at(20_000);
     log.stop_recording(1);
+    assert_eq!((backlog(&log).waiting, backlog(&log).oldest), (1, Some(spooled_at)));
     assert_eq!(log.finish(1, 50, &[]), refused(Rejection::RecordChanged));
     let (meeting, recording, problem) = (meeting(1), recording(1), "empty".to_owned());
     let fail = RecordingCommand::Fail { meeting, recording, epoch, problem, kept_days: None };
