@@ -43,6 +43,8 @@ export interface Routes {
   "GET api/embedding": Embedding;
   "PUT api/embedding": Embedding;
   "GET api/events": EventList;
+  "GET api/jobs": JobQueue[];
+  "POST api/jobs/retry": JobQueue[];
   "GET api/keys": ListedApiKey[] & { next_cursor?: string };
   "POST api/keys": CreatedApiKey;
   "DELETE api/keys/{}": null;
@@ -386,6 +388,12 @@ export interface BandwidthUsage {
   total_mbps: number;
 }
 
+export interface BarredNode {
+  node_id: number;
+  problem: string;
+  until: string;
+}
+
 export interface BlockedList {
   participants: Participant[];
   total_count: number;
@@ -481,7 +489,7 @@ export interface CodeTarget {
 /** The progress of the composite video, `recording.mp4`. */
 export interface CompositionProgress {
   percent: number;
-  /** Why it failed. */
+  /** Why it failed, or why it is still waiting. */
   problem: string | null;
   status: CompositionStatus;
 }
@@ -1077,6 +1085,24 @@ export interface InviteeList {
   role: RoleName;
 }
 
+/** The backlog of one kind of background job. */
+export interface JobQueue {
+  /** The nodes that take no jobs of this queue for a while. Empty without `all_tenants`. */
+  barred_nodes: BarredNode[];
+  /** The jobs that were given up, and can be retried. */
+  failed: number;
+  /** When the oldest waiting job entered the queue. */
+  oldest_at: string | null;
+  /** Why a job is held up or has failed. */
+  problem: string | null;
+  /** Its name, such as `composites`. Later versions can have more queues. */
+  queue: string;
+  /** How many of those are held up by a failed attempt. */
+  retrying: number;
+  /** The jobs that are waiting or running. */
+  waiting: number;
+}
+
 export interface JoinLink {
   expires_at: string;
   participant_id: string;
@@ -1608,7 +1634,7 @@ export interface MessageList {
   total_messages: number;
 }
 
-/** Why a recorded part cannot be played. `lost`: the nodes that stored it have left the cluster. `unavailable`: those nodes are offline, and the part is added when they return. */
+/** Why a recorded part cannot be played. `lost`: it could not be stored, or the nodes that stored it have left the cluster. `unavailable`: those nodes are offline, and the part is added when they return. */
 export type MissingReason = 'lost' | 'unavailable';
 
 /** Why a participant's session on a node ended although they did not leave.  - `draining`: The node was being drained. - `node_down`: The node failed or was restarted. - `overloaded`: The node asked clients to move, because its load was too high. - `connection_lost`: The client lost its connection while the node kept running. */
