@@ -158,6 +158,19 @@ test('a recording that was opened in a background tab plays after its links have
   await close(page);
 });
 
+test('the player says that the server is busy, and plays once it has room for the download', async () => {
+  let isFull = true;
+  const refusal = { status: 503, headers: { 'retry-after': '1' }, json: { code: 'NODE_FULL' } };
+  const page = await open(browser, (page) => page.route('**/files/recording.mp4*', (route) => (isFull ? route.fulfill(refusal) : route.continue())));
+  await page.getByTestId('play').click();
+  await page.getByTestId('refused').waitFor();
+  isFull = false;
+  await plays(page, 'the recording');
+  assert.equal(await page.locator('video.shown').getAttribute('data-medium'), 'recording.mp4');
+  assert.equal(await page.getByTestId('refused').count(), 0);
+  await close(page);
+});
+
 test('Firefox shows the picture', async (t) => {
   const firefox = await launchFirefox();
   t.after(() => firefox.close());
