@@ -28,6 +28,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bincode::config::{Configuration, Limit, standard};
+use bincode::enc::write::Writer;
+use bincode::error::EncodeError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use uuid::Uuid;
@@ -91,26 +93,61 @@ pub trait Layout<Marker = ()>: Sized {
 /// Encodes values in one version of the format.
 #[derive(Debug)]
 pub struct Encoder {
-    bytes: Vec<u8>,
+    output: Output,
     version: u8,
     /// The lowest version that can represent everything written so far.
     needed: u8,
 }
 
+/// Quotas measure each record that changes, so sizes are counted without being written.
+#[derive(Debug)]
+struct Output {
+    bytes: Option<Vec<u8>>,
+    size: usize,
+}
+
+impl Output {
+    fn put(&mut self, bytes: &[u8]) {
+        self.size += bytes.len();
+        if let Some(all) = &mut self.bytes {
+            all.extend_from_slice(bytes);
+        }
+    }
+}
+
+impl Writer for Output {
+    fn write(&mut self, bytes: &[u8]) -> Result<(), EncodeError> {
+        self.put(bytes);
+        Ok(())
+    }
+}
+
 impl Encoder {
     /// Appends `value` to `bytes` in the lowest version that can represent it, and returns that version.
     pub fn append<T: Layout<M>, M>(bytes: &mut Vec<u8>, value: &T) -> u8 {
-        let begin = bytes.len();
-        let mut version = 1;
+        let Self { output, version, .. } = Self::run(Some(std::mem::take(bytes)), value);
+        *bytes = output.bytes.unwrap_or_default();
+        version
+    }
+
+    /// The number of bytes that [`Self::append`] would add, and their version.
+    pub fn measure<T: Layout<M>, M>(value: &T) -> (usize, u8) {
+        let Self { output, version, .. } = Self::run(None, value);
+        (output.size, version)
+    }
+
+    fn run<T: Layout<M>, M>(bytes: Option<Vec<u8>>, value: &T) -> Self {
+        let mut encoder = Self { output: Output { bytes, size: 0 }, version: 1, needed: 1 };
         loop {
-            let mut encoder = Self { bytes: std::mem::take(bytes), version, needed: version };
             value.encode(&mut encoder);
-            *bytes = encoder.bytes;
-            if encoder.needed == version {
-                return version;
+            if encoder.needed == encoder.version {
+                return encoder;
             }
-            version = encoder.needed;
-            bytes.truncate(begin);
+            encoder.version = encoder.needed;
+            let written = std::mem::take(&mut encoder.output.size);
+            if let Some(bytes) = &mut encoder.output.bytes {
+                bytes.truncate(bytes.len() - written);
+            }
         }
     }
 
@@ -131,7 +168,7 @@ impl Encoder {
 
     /// Writes a value that is encoded by bincode and has no versions.
     fn leaf<T: Serialize>(&mut self, value: &T) {
-        let written = bincode::serde::encode_into_std_write(value, &mut self.bytes, standard());
+        let written = bincode::serde::encode_into_writer(value, &mut self.output, standard());
         written.expect("numbers, texts and addresses can be written to memory");
     }
 
@@ -389,7 +426,7 @@ impl Layout for String {
 
 impl Layout for u8 {
     fn encode(&self, to: &mut Encoder) {
-        to.bytes.push(*self);
+        to.output.put(&[*self]);
     }
 
     fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
@@ -397,7 +434,7 @@ impl Layout for u8 {
     }
 
     fn encode_all(values: &[Self], to: &mut Encoder) {
-        to.bytes.extend_from_slice(values);
+        to.output.put(values);
     }
 
     fn decode_all(count: usize, from: &mut Decoder<'_>) -> Result<Vec<Self>, FormatError> {
@@ -421,7 +458,7 @@ impl Layout for () {
 
 impl<const N: usize> Layout for [u8; N] {
     fn encode(&self, to: &mut Encoder) {
-        to.bytes.extend_from_slice(self);
+        to.output.put(self);
     }
 
     fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
@@ -435,7 +472,7 @@ impl<const N: usize> Layout for [u8; N] {
 
 impl<T: Layout<M>, M> Layout<M> for Option<T> {
     fn encode(&self, to: &mut Encoder) {
-        to.bytes.push(self.is_some().into());
+        to.output.put(&[self.is_some().into()]);
         self.iter().for_each(|value| value.encode(to));
     }
 

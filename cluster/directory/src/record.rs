@@ -69,9 +69,7 @@ pub fn encode_value<T: Layout<M>, M>(value: &T) -> Result<Vec<u8>, RecordError> 
 
 /// The encoded size of a value, and the version of the format that it needs.
 pub fn measure<T: Layout<M>, M>(value: &T) -> (usize, u8) {
-    let mut bytes = Vec::with_capacity(INITIAL_CAPACITY);
-    let version = Encoder::append(&mut bytes, value);
-    (bytes.len(), version)
+    Encoder::measure(value)
 }
 
 /// The version of the format that a record is written in.
