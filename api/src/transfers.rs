@@ -13,8 +13,15 @@ use futures_util::{Stream, StreamExt};
 use parking_lot::Mutex;
 use plenary_directory::model::{ObjectPlace, StoredObject};
 
-/// The most that a connection gets of a response at once. A client that stops reading holds one such piece.
+/// What a connection gets of a response at once. A client that stops reading holds one such piece.
 pub(crate) const PIECE_BYTES: usize = 64 << 10;
+
+/// Small pieces would slow a fast network down. So a client that has read `LARGE_AFTER_BYTES` in one go gets large ones, and
+/// a longer queue in its socket, while less than a fraction (1/n) of the budget is held.
+pub(crate) const LARGE_AFTER_BYTES: u64 = 2 << 20;
+pub(crate) const LARGE_PIECE_BYTES: usize = 256 << 10;
+pub(crate) const LARGE_QUEUE_BYTES: u32 = 1 << 20;
+const LARGE_DIVISOR: u64 = 8;
 
 /// The memory of a download: its piece, the unsent bytes in its socket, and its connection.
 const DOWNLOAD_BYTES: u64 = 150_000;
@@ -149,6 +156,13 @@ impl Transfers {
         ledger.admitted += 1;
         *ledger.by_client.entry(client.clone()).or_default() += bytes;
         Ok(Lease { transfers: self.clone(), bytes, client: Some(client) })
+    }
+
+    fn lease_for_large_piece(&self) -> Option<Lease> {
+        let ledger = self.0.lock();
+        let has_room = ledger.held < ledger.budget / LARGE_DIVISOR;
+        drop(ledger);
+        has_room.then(|| self.reserve(LARGE_PIECE_BYTES as u64 + u64::from(LARGE_QUEUE_BYTES)))
     }
 
     fn budget(&self) -> u64 {

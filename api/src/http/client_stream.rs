@@ -19,13 +19,9 @@ use crate::ports::peers::ByteStream;
 const SILENCE: Duration = Duration::from_secs(2);
 const REMAINDER: Duration = Duration::from_secs(10);
 
-/// The bytes that may wait in a socket before they are sent. Linux would otherwise buffer up to 4 MiB for a slow client.
-/// Bytes in flight don't count, so this does not limit the speed of a distant client.
-const MAX_UNSENT_BYTES: u32 = 32 << 10;
-
 /// The stream of a client.
 pub trait ClientSocket: ByteStream {
-    /// Lets each layer below buffer about this many bytes that it can't send yet.
+    /// Lets each layer below buffer at most about this many bytes that it can't send yet.
     fn limit_unsent(&mut self, bytes: u32);
 }
 
@@ -50,19 +46,19 @@ pub(crate) struct ClientStream {
     open: Option<(Box<dyn ClientSocket>, Option<AddressPermit>)>,
     /// The client has closed its side.
     ended: bool,
-    is_limited: bool,
+    max_unsent: Option<u32>,
 }
 
 impl ClientStream {
     pub(crate) const fn new(stream: Box<dyn ClientSocket>, permit: Option<AddressPermit>) -> Self {
-        Self { open: Some((stream, permit)), ended: false, is_limited: false }
+        Self { open: Some((stream, permit)), ended: false, max_unsent: None }
     }
 
-    pub(super) fn limit_unsent(&mut self) {
+    pub(super) fn limit_unsent(&mut self, bytes: u32) {
         if let Some((stream, _)) = &mut self.open {
-            stream.limit_unsent(MAX_UNSENT_BYTES);
+            stream.limit_unsent(bytes);
         }
-        self.is_limited = true;
+        self.max_unsent = Some(bytes);
     }
 
     fn stream(&mut self) -> io::Result<Pin<&mut Box<dyn ClientSocket>>> {
@@ -128,8 +124,8 @@ impl AsyncWrite for ClientStream {
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         // Only from the first long response on, so that the socket still absorbs the bursts of a WebSocket.
-        if !self.is_limited && flow::is_sending() {
-            self.limit_unsent();
+        if let Some(bytes) = flow::queue_bytes().filter(|bytes| Some(*bytes) != self.max_unsent) {
+            self.limit_unsent(bytes);
         }
         self.stream()?.poll_write_vectored(cx, parts)
     }

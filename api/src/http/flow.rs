@@ -16,10 +16,17 @@ use hyper::body::{Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
-use crate::transfers::PIECE_BYTES;
+use crate::transfers::{LARGE_AFTER_BYTES, LARGE_PIECE_BYTES, LARGE_QUEUE_BYTES, PIECE_BYTES};
 
 /// Small pieces need not wait for each other, up to this many bytes.
 const MAX_UNWRITTEN: usize = PIECE_BYTES / 4;
+
+/// The bytes that may wait in a socket before they are sent. Linux would otherwise buffer up to 4 MiB for a slow client.
+/// Bytes in flight don't count, so this does not limit the speed of a distant client.
+pub(super) const QUEUE_BYTES: u32 = 32 << 10;
+
+/// Only the storage makes frames between this size and [`LARGE_PIECE_BYTES`] late in a response, and it has a lease for them.
+const MIN_LARGE_BYTES: usize = 2 * PIECE_BYTES;
 
 tokio::task_local! {
     static FLOW: Arc<Mutex<Flow>>;
@@ -54,9 +61,13 @@ pub(super) async fn unless_stalled<F: Future>(task: F) -> Option<F::Output> {
     }
 }
 
-/// Whether this task is sending a long response.
-pub(super) fn is_sending() -> bool {
-    FLOW.try_with(|flow| flow.lock().unwritten > 0).unwrap_or(false)
+/// How many unsent bytes the socket should take; `None` unless this task is sending a long response.
+pub(super) fn queue_bytes() -> Option<u32> {
+    match FLOW.try_with(|flow| flow.lock().unwritten).ok()? {
+        0 => None,
+        1..MIN_LARGE_BYTES => Some(QUEUE_BYTES),
+        MIN_LARGE_BYTES.. => Some(LARGE_QUEUE_BYTES),
+    }
 }
 
 /// Sends a long response in pieces, each of which may take `timeout`. Call this within [`unless_stalled`].
@@ -64,13 +75,14 @@ pub(super) fn in_pieces(response: Response, timeout: Duration) -> Response {
     if response.body().size_hint().upper().is_some_and(|bytes| bytes <= PIECE_BYTES as u64) {
         return response;
     }
-    response.map(|body| Body::new(Pieces { body, rest: Bytes::new(), flow: FLOW.with(Arc::clone), timeout }))
+    response.map(|body| Body::new(Pieces { body, rest: Bytes::new(), sent: 0, flow: FLOW.with(Arc::clone), timeout }))
 }
 
 struct Pieces {
     body: Body,
     /// What is left of the body's last frame.
     rest: Bytes,
+    sent: u64,
     flow: Arc<Mutex<Flow>>,
     timeout: Duration,
 }
@@ -80,7 +92,7 @@ impl HttpBody for Pieces {
     type Error = axum::Error;
 
     fn poll_frame(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        let Self { body, rest, flow, timeout } = self.get_mut();
+        let Self { body, rest, sent, flow, timeout } = self.get_mut();
         {
             let mut flow = flow.lock();
             if flow.unwritten >= MAX_UNWRITTEN {
@@ -88,13 +100,17 @@ impl HttpBody for Pieces {
                 return Poll::Pending;
             }
         }
+        let is_new_frame = rest.is_empty();
         while rest.is_empty() {
             match ready!(Pin::new(&mut *body).poll_frame(cx)) {
                 Some(Ok(frame)) if frame.is_data() => *rest = frame.into_data().unwrap_or_default(),
                 other => return Poll::Ready(other),
             }
         }
-        let bytes = rest.split_to(rest.len().min(PIECE_BYTES));
+        let is_large =
+            is_new_frame && *sent >= LARGE_AFTER_BYTES && (MIN_LARGE_BYTES..=LARGE_PIECE_BYTES).contains(&rest.len());
+        let bytes = rest.split_to(if is_large { rest.len() } else { rest.len().min(PIECE_BYTES) });
+        *sent += bytes.len() as u64;
         let mut state = flow.lock();
         state.unwritten += bytes.len();
         state.deadline.get_or_insert_with(|| Instant::now() + *timeout);

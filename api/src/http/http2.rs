@@ -45,7 +45,7 @@ pub(super) async fn serve<S>(mut stream: ClientStream, service: S, idle_timeout:
 where
     S: Service<Request<Incoming>, Response = Response, Error = Infallible, Future: Send> + Clone + Send + 'static,
 {
-    stream.limit_unsent();
+    stream.limit_unsent(flow::QUEUE_BYTES);
     let streams = Streams::default();
     let changes = streams.0.subscribe();
     let mut builder = Builder::new(streams.clone());

@@ -19,7 +19,7 @@ use plenary_directory::model::StoredObject;
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
-use super::{BLOCK_BYTES, PIECE_BYTES, Transfers, memory_of_read};
+use super::{BLOCK_BYTES, LARGE_AFTER_BYTES, LARGE_PIECE_BYTES, Lease, PIECE_BYTES, Transfers, memory_of_read};
 use crate::ports::storage::{Content, Storage, StorageError};
 
 const PIECE: u64 = PIECE_BYTES as u64;
@@ -185,7 +185,8 @@ impl Download {
         let start = self.left.start;
         let piece = match self.open_read().await? {
             Some(mut read) => {
-                let piece = read.next_piece().await.map_err(unreadable)?;
+                let large = (self.burst >= LARGE_AFTER_BYTES).then(|| self.shared.transfers.lease_for_large_piece());
+                let piece = read.next_piece(large.flatten()).await.map_err(unreadable)?;
                 self.ticket = (start + (piece.len() as u64) < read.end).then(|| self.shared.keep(read));
                 piece
             }
@@ -222,9 +223,12 @@ impl Drop for Download {
 }
 
 impl OpenRead {
-    async fn next_piece(&mut self) -> io::Result<Bytes> {
+    async fn next_piece(&mut self, large: Option<Lease>) -> io::Result<Bytes> {
         if self.rest.is_empty() {
             self.rest = self.content.try_next().await?.ok_or(io::ErrorKind::UnexpectedEof)?;
+        }
+        if let Some(lease) = large {
+            return Ok(lease.for_bytes(self.rest.split_to(self.rest.len().min(LARGE_PIECE_BYTES))));
         }
         // A slice would keep its whole block in memory.
         Ok(Bytes::copy_from_slice(&self.rest.split_to(self.rest.len().min(PIECE_BYTES))))
@@ -283,9 +287,7 @@ mod tests {
     }
 
     async fn whole(content: Content) -> Vec<u8> {
-        let pieces: Vec<Bytes> = content.try_collect().await.unwrap();
-        assert!(pieces.iter().all(|piece| piece.len() <= PIECE_BYTES));
-        pieces.concat()
+        content.map_ok(|piece| piece.to_vec()).try_concat().await.unwrap()
     }
 
     #[tokio::test]
@@ -301,6 +303,17 @@ mod tests {
         }
         drop(waiting);
         assert_eq!((Arc::strong_count(&source.open), storage.0.open_bytes.load(Ordering::Relaxed)), (1, 0));
+    }
+
+    #[tokio::test]
+    async fn only_few_large_pieces_exist_at_a_time() {
+        let (storage, _, object) = storage();
+        let content = storage.read(object.clone(), 0..object.size).await.unwrap();
+        let unwritten: Vec<Bytes> = content.try_collect().await.unwrap();
+        let large = unwritten.iter().filter(|piece| piece.len() > PIECE_BYTES).count();
+        assert!((1..=43).contains(&large), "{large} large pieces");
+        drop(unwritten);
+        assert_eq!(storage.0.transfers.0.lock().held, 0);
     }
 
     #[tokio::test]

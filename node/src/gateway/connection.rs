@@ -10,6 +10,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::server::TlsStream;
 
+/// The default of rustls for the encrypted bytes that the socket has not taken yet.
+const MAX_TLS_BYTES: usize = 64 << 10;
+
 /// The decrypted stream of a client. It counts towards the limit of its address until it is dropped. Written bytes may
 /// stay in a buffer until the stream is flushed.
 #[derive(Debug)]
@@ -32,7 +35,7 @@ impl ClientSocket for Connection {
     fn limit_unsent(&mut self, bytes: u32) {
         let (socket, tls) = self.stream.get_mut();
         socket.limit_unsent(bytes);
-        tls.set_buffer_limit(Some(bytes as usize));
+        tls.set_buffer_limit(Some(MAX_TLS_BYTES.min(bytes as usize)));
     }
 }
 
