@@ -105,7 +105,7 @@ async fn single(people: usize, pages: u16) -> usize {
 #[tokio::test]
 async fn an_archived_meeting_takes_no_memory_for_its_slides_and_little_for_its_people() {
     let (plain, short, long, large) =
-        (single(10, 0).await, single(10, 1).await, single(10, 10).await, single(40, 1).await);
+        (single(10, 0).await, single(10, 1).await, single(10, 40).await, single(40, 1).await);
     assert!(plain < short && long < short + 20 && long <= 1_000, "{plain}, {short} and {long} bytes");
     assert!(large - short < 30 * 14, "{short} bytes with 10 people, {large} with 40");
 }
