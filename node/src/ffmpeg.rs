@@ -77,6 +77,8 @@ pub(crate) struct Ffmpeg {
     /// The file that receives its error output.
     log: PathBuf,
     inputs: u64,
+    /// See [`Self::end_with_node`].
+    watchdog: Option<Child>,
 }
 
 impl Ffmpeg {
@@ -94,7 +96,21 @@ impl Ffmpeg {
         command.args(GENERAL).args(protocols::restricted(arguments)).current_dir(folder).kill_on_drop(true);
         command.stdin(input).stdout(Stdio::piped()).stderr(File::create(&log)?);
         let inputs = command.as_std().get_args().filter(|argument| *argument == "-i").count() as u64;
-        Ok(Self { process: command.spawn()?, log, inputs })
+        Ok(Self { process: command.spawn()?, log, inputs, watchdog: None })
+    }
+
+    /// Kills ffmpeg if this process is killed. It would otherwise stay for ever if it is paused, or opens a named pipe.
+    ///
+    /// A shell waits for the end of a pipe that only this process holds. The kernel's parent death signal won't do, since
+    /// it fires when the thread that started ffmpeg ends.
+    pub(crate) fn end_with_node(&mut self) {
+        let Some(process) = self.process.id() else { return };
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", "read -r line; kill -KILL $0"]).arg(process.to_string()).kill_on_drop(true);
+        match shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
+            Ok(watchdog) => self.watchdog = Some(watchdog),
+            Err(error) => tracing::debug!(%error, "could not start a watchdog for ffmpeg"),
+        }
     }
 
     /// Lets ffmpeg's allocations fail before it has used up `free_bytes`. Kubernetes would otherwise kill the whole
@@ -123,6 +139,8 @@ impl Ffmpeg {
     /// Closes the input, and waits for ffmpeg to exit.
     pub(crate) async fn finish(mut self) -> Result<(), FfmpegError> {
         let status = self.process.wait().await.map_err(|error| FfmpegError::Failed(error.to_string()))?;
+        // The process id is free now, so nothing may signal it.
+        drop(self.watchdog.take());
         let log = self.log().await;
         // A decoder without memory only skips frames.
         if status.success() && !lacks_memory(&log) {
@@ -235,6 +253,18 @@ mod tests {
         tokio::io::copy(&mut output, &mut tokio::io::sink()).await.expect("its output ends");
         let error = ffmpeg.finish().await.expect_err("it has not finished");
         assert!(error.is_node_fault(), "{error}");
+    }
+
+    #[tokio::test]
+    async fn ffmpeg_that_waits_for_a_named_pipe_ends_with_the_node() {
+        let folder = tempfile::tempdir().expect("a folder");
+        rustix::fs::mkfifoat(rustix::fs::CWD, folder.path().join("in0"), rustix::fs::Mode::RUSR).expect("a pipe");
+        let started = Ffmpeg::start("ffmpeg", folder.path(), "log", Stdio::null(), "-i in0 -f null -".split(' '));
+        let mut ffmpeg = started.expect("started");
+        ffmpeg.end_with_node();
+        // The death of the node closes this pipe.
+        drop(ffmpeg.watchdog.as_mut().expect("it runs").stdin.take());
+        assert_eq!(ffmpeg.process.wait().await.expect("it ends").signal(), Some(Signal::KILL.as_raw()));
     }
 
     #[tokio::test]

@@ -1,6 +1,6 @@
 //! Eight recorded classes end together, while one node is short of disk, one has no ffmpeg, and one is killed.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::{Context, Result, ensure};
@@ -45,6 +45,12 @@ async fn queue(cluster: &Cluster) -> Result<Value> {
     queues.find(|one| one["queue"] == "composites").cloned().context("the queue of composites")
 }
 
+/// Whether a process has its working folder inside this one, as ffmpeg has.
+fn is_worked_in(folder: &Path) -> Result<bool> {
+    let mut folders = std::fs::read_dir("/proc")?.flatten().filter_map(|one| one.path().join("cwd").read_link().ok());
+    Ok(folders.any(|working| working.starts_with(folder)))
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_composite_is_made_although_nodes_lack_space_or_ffmpeg_or_die() -> Result<()> {
     let (empty, small) = (tempfile::tempdir()?, tempfile::tempdir()?);
@@ -68,9 +74,12 @@ async fn every_composite_is_made_although_nodes_lack_space_or_ffmpeg_or_die() ->
         response.success()?;
     }
 
-    let composes = |number: &usize| cluster.node(*number).log().contains("creating the composite video");
-    let victim = until("a healthy node composes", async || Ok([1, 4].into_iter().find(composes))).await?;
+    let folders = [1, 4].map(|number| (number, cluster.node(number).data_dir()));
+    let composes = |(_, folder): &&(usize, PathBuf)| is_worked_in(folder).unwrap_or(false);
+    let (victim, folder) =
+        until("a healthy node composes", async || Ok(folders.iter().find(composes).cloned())).await?;
     cluster.kill(victim);
+    until("ffmpeg has ended with its node", async || Ok((!is_worked_in(&folder)?).then_some(()))).await?;
 
     // Bars lapse, so the two need not be listed at the same time.
     let mut bars = String::new();
