@@ -197,7 +197,9 @@ impl State {
         for job in postponed.filter(|job| self.is_in_tenant(job.meeting, tenant)).collect::<Vec<Job>>() {
             self.jobs.change(job.key(), |record| record.retry_at = now);
         }
-        self.remove_bars(|barred_from, _| barred_from == queue as u32);
+        if tenant.is_none() {
+            self.remove_bars(|barred_from, _| barred_from == queue as u32);
+        }
         (queue.declaration().retry)(self, tenant);
     }
 

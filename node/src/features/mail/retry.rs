@@ -50,8 +50,8 @@ impl Schedule {
     pub(super) fn after(self, now: Timestamp, outcome: &Outcome) -> Self {
         match outcome {
             Outcome::Sent => Self { status: MailStatus::Sent, pause: None, ..self },
-            Outcome::Refused(_) => Self { status: MailStatus::Failed, pause: None, ..self },
-            Outcome::Dropped(_) => Self { status: MailStatus::Failed, ..self },
+            Outcome::Refused(_) => Self { status: MailStatus::Failed, refused_since: None, pause: None },
+            Outcome::Dropped(_) => Self { status: MailStatus::Failed, refused_since: None, ..self },
             Outcome::Postponed(_) => Self { pause: None, ..self.postponed(now) },
             Outcome::Suspected(fault) => {
                 let pause = match &self.pause {

@@ -29,7 +29,7 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use plenary_api::Archives;
 use plenary_api::features::jobs::Fault;
-use plenary_api::ports::storage::StorageError;
+use plenary_api::ports::storage::{StorageError, is_permanent};
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Composition, FileId, NodeId, Recording, StoredObject};
 use plenary_directory::state::{Command, Job, MemoryPressure, Queue, RecordingCommand, Rejection, State};
@@ -74,10 +74,12 @@ enum ComposeError {
 }
 
 impl ComposeError {
-    const fn fault(&self) -> Fault {
+    fn fault(&self) -> Fault {
         match self {
             Self::Ffmpeg(error) if error.is_node_fault() => Fault::Node,
             Self::NoFfmpeg(_) | Self::UnsuitableFfmpeg(_) | Self::Full(_) | Self::File(_) => Fault::Node,
+            Self::Storage(StorageError::Interrupted(error)) if is_permanent(&error.to_string()) => Fault::Input,
+            Self::Storage(error) if is_permanent(&error.to_string()) => Fault::Input,
             Self::Storage(_) => Fault::Service,
             Self::Ffmpeg(_) | Self::Damaged(_) | Self::Rejected(_) => Fault::Input,
         }
@@ -115,6 +117,10 @@ impl Work for Composites<'_> {
             // Only an attempt gives an assigned job back. Before cluster version 6, it is also how a job gets from a faulty
             // node to one of an older release, which claims none.
             if self.own_task(job).is_none() && self.recorder.directory.read_local().records_jobs() {
+                if self.recorder.directory.read_local().memory_pressure_of(self.recorder.node) != MemoryPressure::Normal
+                {
+                    return Err(format!("node {} is short of memory", self.recorder.node));
+                }
                 self.check().await.map_err(|error| error.to_string())?;
                 if self.recorder.directory.read_local().sessions_on(self.recorder.node) > 0 {
                     sleep(POLL_INTERVAL).await;
@@ -134,6 +140,9 @@ impl Work for Composites<'_> {
                 result = self.create(task) => result,
             };
             let Err(error) = result else { return Ok(()) };
+            if !self.is_wanted(task) {
+                return Ok(());
+            }
             self.has_ffmpeg.store(false, Ordering::Relaxed);
             let failure = Failure { fault: error.fault(), cause: error.to_string(), epoch: Some(task.epoch) };
             match failure.fault {
@@ -208,9 +217,13 @@ impl Composites<'_> {
         let _ = self.recorder.propose_about(meeting, assign).await;
     }
 
+    fn is_wanted(&self, task: Task) -> bool {
+        task.find(&self.recorder.directory.read_local()).is_some_and(Recording::needs_composition)
+    }
+
     /// Waits until the composite is reassigned or no longer needed.
     async fn until_unwanted(&self, task: Task) {
-        while task.find(&self.recorder.directory.read_local()).is_some_and(Recording::needs_composition) {
+        while self.is_wanted(task) {
             sleep(POLL_INTERVAL).await;
         }
     }
