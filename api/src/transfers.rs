@@ -74,6 +74,8 @@ struct Ledger {
     held: u64,
     /// The part of `held` that belongs to no client.
     reserved: u64,
+    /// The part of `held` that belongs to long transfers.
+    long: u64,
     /// The number of transfers that were admitted and have not ended.
     admitted: u32,
     by_client: BTreeMap<String, u64>,
@@ -98,6 +100,7 @@ pub struct Lease {
     transfers: Transfers,
     bytes: u64,
     client: Option<String>,
+    is_long: bool,
 }
 
 impl Default for Transfers {
@@ -125,7 +128,7 @@ impl Transfers {
         let mut ledger = self.0.lock();
         ledger.held += bytes;
         ledger.reserved += bytes;
-        Lease { transfers: self.clone(), bytes, client: None }
+        Lease { transfers: self.clone(), bytes, client: None, is_long: false }
     }
 
     /// Whether so much is reserved that reads which wait for their readers should end.
@@ -148,14 +151,17 @@ impl Transfers {
         let is_large = ledger.by_client.get(&client).is_some_and(|own| *own >= ledger.budget / LARGE_CLIENT_DIVISOR);
         let percent = if is_short { SHORT_PERCENT } else { LONG_PERCENT };
         let percent = if is_large { percent - LARGE_CLIENT_MARGIN } else { percent };
-        if ledger.held + bytes > ledger.budget * percent / 100 {
+        // If the budget has shrunk under the long transfers, the short ones keep their share.
+        let excess = ledger.long.saturating_sub(ledger.budget * LONG_PERCENT / 100);
+        if ledger.held - excess + bytes > ledger.budget * percent / 100 {
             metrics::counter!("plenary_transfers_refused_total", "direction" => direction).increment(1);
             return Err(Refused);
         }
         ledger.held += bytes;
         ledger.admitted += 1;
+        ledger.long += if is_short { 0 } else { bytes };
         *ledger.by_client.entry(client.clone()).or_default() += bytes;
-        Ok(Lease { transfers: self.clone(), bytes, client: Some(client) })
+        Ok(Lease { transfers: self.clone(), bytes, client: Some(client), is_long: !is_short })
     }
 
     fn lease_for_large_piece(&self) -> Option<Lease> {
@@ -209,6 +215,7 @@ impl Drop for Lease {
             return;
         };
         ledger.admitted -= 1;
+        ledger.long -= if self.is_long { self.bytes } else { 0 };
         let own = ledger.by_client.get_mut(client).expect("`admit` has added the client");
         *own -= self.bytes;
         if *own == 0 {
@@ -246,6 +253,14 @@ mod tests {
         let _lease = transfers.reserve(300 * MB);
         transfers.follow_memory(400 * MB, 1_000 * MB, u64::MAX);
         assert_eq!(transfers.budget(), 450 * MB);
+    }
+
+    #[test]
+    fn short_transfers_go_on_when_the_budget_shrinks_under_the_viewers() {
+        let transfers = Transfers::default();
+        let _viewers: Vec<Lease> = (0..2_000).map(|number| transfers.admit(&number, VIDEO).unwrap()).collect();
+        transfers.follow_memory(900 * MB, 1_000 * MB, u64::MAX);
+        assert_eq!([VIDEO, IMAGE].map(|transfer| transfers.admit(&"new", transfer).is_ok()), [false, true]);
     }
 
     #[test]

@@ -136,6 +136,9 @@ impl Shared {
     fn share(&self, bytes: u64, is_fast: bool) -> Option<Share> {
         let room = self.transfers.budget() / OPEN_DIVISOR;
         let (room, patience) = if is_fast { (room, IDLE) } else { (room / 2, MAX_UNUSED) };
+        if bytes > room {
+            return None;
+        }
         let mut unused = self.unused.lock();
         while self.open_bytes.load(Ordering::Relaxed) + bytes > room {
             unused.reads.first_entry().filter(|oldest| oldest.get().0.elapsed() >= patience)?.remove();
@@ -203,9 +206,13 @@ impl Download {
         if let Some(read) = self.ticket.take().and_then(|ticket| self.shared.take(ticket)) {
             return Ok(Some(read));
         }
-        let (start, end) = (self.left.start, self.end_after(GROWTH * self.burst, SPAN_BYTES));
-        let share = self.shared.share(memory_of_read(&self.object, end - start), self.burst >= FAST_BYTES);
-        let Some(share) = share else { return Ok(None) };
+        let (start, is_fast) = (self.left.start, self.burst >= FAST_BYTES);
+        // A small budget has no room for a long read from a bucket, but may have for a short one.
+        let found = [GROWTH * self.burst, 0].into_iter().find_map(|bytes| {
+            let end = self.end_after(bytes, SPAN_BYTES);
+            Some((end, self.shared.share(memory_of_read(&self.object, end - start), is_fast)?))
+        });
+        let Some((end, share)) = found else { return Ok(None) };
         let content = self.shared.storage.read(self.object.clone(), start..end).await?;
         Ok(Some(OpenRead { content, rest: Bytes::new(), end, _share: share }))
     }
