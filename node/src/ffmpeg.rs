@@ -77,7 +77,7 @@ pub(crate) struct Ffmpeg {
     /// The file that receives its error output.
     log: PathBuf,
     inputs: u64,
-    /// See [`Self::end_with_node`].
+    /// See [`Self::start_watched`].
     watchdog: Option<Child>,
 }
 
@@ -91,26 +91,42 @@ impl Ffmpeg {
         input: Stdio,
         arguments: impl IntoIterator<Item = &'a str>,
     ) -> io::Result<Self> {
+        Self::spawn(Command::new(program), folder, log, input, arguments)
+    }
+
+    /// Like [`Self::start`], but ffmpeg ends if this process is killed. It would otherwise stay for ever if it is paused,
+    /// or opens a named pipe.
+    ///
+    /// A shell kills the process group of both at the end of a pipe that only this process holds. It starts first, so that
+    /// ffmpeg is never alone. The kernel's parent death signal won't do, since it fires when the starting thread ends.
+    pub(crate) fn start_watched<'a>(
+        program: &str,
+        folder: &Path,
+        log: &str,
+        input: Stdio,
+        arguments: impl IntoIterator<Item = &'a str>,
+    ) -> io::Result<Self> {
+        let (mut shell, mut command) = (Command::new("/bin/sh"), Command::new(program));
+        shell.args(["-c", "trap '' HUP; read -r line; kill -KILL 0"]).process_group(0).kill_on_drop(true);
+        let watchdog = shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok();
+        if let Some(group) = watchdog.as_ref().and_then(Child::id) {
+            command.process_group(group.cast_signed());
+        }
+        Ok(Self { watchdog, ..Self::spawn(command, folder, log, input, arguments)? })
+    }
+
+    fn spawn<'a>(
+        mut command: Command,
+        folder: &Path,
+        log: &str,
+        input: Stdio,
+        arguments: impl IntoIterator<Item = &'a str>,
+    ) -> io::Result<Self> {
         let log = folder.join(log);
-        let mut command = Command::new(program);
         command.args(GENERAL).args(protocols::restricted(arguments)).current_dir(folder).kill_on_drop(true);
         command.stdin(input).stdout(Stdio::piped()).stderr(File::create(&log)?);
         let inputs = command.as_std().get_args().filter(|argument| *argument == "-i").count() as u64;
         Ok(Self { process: command.spawn()?, log, inputs, watchdog: None })
-    }
-
-    /// Kills ffmpeg if this process is killed. It would otherwise stay for ever if it is paused, or opens a named pipe.
-    ///
-    /// A shell waits for the end of a pipe that only this process holds. The kernel's parent death signal won't do, since
-    /// it fires when the thread that started ffmpeg ends.
-    pub(crate) fn end_with_node(&mut self) {
-        let Some(process) = self.process.id() else { return };
-        let mut shell = Command::new("/bin/sh");
-        shell.args(["-c", "read -r line; kill -KILL $0"]).arg(process.to_string()).kill_on_drop(true);
-        match shell.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn() {
-            Ok(watchdog) => self.watchdog = Some(watchdog),
-            Err(error) => tracing::debug!(%error, "could not start a watchdog for ffmpeg"),
-        }
     }
 
     /// Lets ffmpeg's allocations fail before it has used up `free_bytes`. Kubernetes would otherwise kill the whole
@@ -139,7 +155,6 @@ impl Ffmpeg {
     /// Closes the input, and waits for ffmpeg to exit.
     pub(crate) async fn finish(mut self) -> Result<(), FfmpegError> {
         let status = self.process.wait().await.map_err(|error| FfmpegError::Failed(error.to_string()))?;
-        // The process id is free now, so nothing may signal it.
         drop(self.watchdog.take());
         let log = self.log().await;
         // A decoder without memory only skips frames.
@@ -259,9 +274,9 @@ mod tests {
     async fn ffmpeg_that_waits_for_a_named_pipe_ends_with_the_node() {
         let folder = tempfile::tempdir().expect("a folder");
         rustix::fs::mkfifoat(rustix::fs::CWD, folder.path().join("in0"), rustix::fs::Mode::RUSR).expect("a pipe");
-        let started = Ffmpeg::start("ffmpeg", folder.path(), "log", Stdio::null(), "-i in0 -f null -".split(' '));
+        let started =
+            Ffmpeg::start_watched("ffmpeg", folder.path(), "log", Stdio::null(), "-i in0 -f null -".split(' '));
         let mut ffmpeg = started.expect("started");
-        ffmpeg.end_with_node();
         // The death of the node closes this pipe.
         drop(ffmpeg.watchdog.as_mut().expect("it runs").stdin.take());
         assert_eq!(ffmpeg.process.wait().await.expect("it ends").signal(), Some(Signal::KILL.as_raw()));

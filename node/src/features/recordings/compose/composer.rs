@@ -220,13 +220,12 @@ impl<'r> Composer<'r> {
             return Err(ComposeError::Full(self.recorder.node));
         }
         let arguments: Vec<&str> = arguments.into_iter().collect();
-        let start = || Ffmpeg::start(self.recorder.settings.ffmpeg, self.folder, log, input, arguments);
+        let start = || Ffmpeg::start_watched(self.recorder.settings.ffmpeg, self.folder, log, input, arguments);
         // Tests use normal priority, since a busy machine would starve the process.
         let started = if cfg!(test) { start() } else { with_lowest_priority(start) };
-        let mut ffmpeg = started.map_err(|error| {
+        let ffmpeg = started.map_err(|error| {
             if error.kind() == ErrorKind::NotFound { ComposeError::NoFfmpeg(self.recorder.node) } else { error.into() }
         })?;
-        ffmpeg.end_with_node();
         if let Some(free_bytes) = crate::memory::free_bytes() {
             ffmpeg.limit_memory(free_bytes / self.pace.runs().max(1));
         }
