@@ -2,7 +2,8 @@
 
 use axum::body::{Body, Bytes};
 use axum::http::StatusCode;
-use futures_util::{FutureExt, StreamExt, stream};
+use futures_util::stream::FuturesUnordered;
+use futures_util::{StreamExt, stream};
 use serde_json::{Map, Value, json};
 
 use crate::ALLOCATOR;
@@ -61,13 +62,20 @@ async fn moved_occurrences_do_not_multiply_a_long_description() {
 #[tokio::test]
 async fn large_bodies_share_a_budget_that_small_ones_do_not_need() {
     let (world, spaces) = (World::new(), Bytes::from(vec![b' '; 500_000]));
-    let (mut unfinished, path) = (Vec::new(), "/api/auth/login");
+    let (mut unfinished, path) = (FuturesUnordered::new(), "/api/auth/login");
     let refusal = loop {
-        let chunks = stream::iter([std::io::Result::Ok(spaces.clone())]).chain(stream::pending());
-        let mut answer = Box::pin(world.send(request("POST", path, None, None).map(|_| Body::from_stream(chunks))));
-        match tokio::task::unconstrained(&mut answer).now_or_never() {
-            Some(refusal) => break refusal,
-            None => unfinished.push(answer),
+        // A request's body is read once it has had its turn in the queue.
+        let ((unread, read), chunk) = (tokio::sync::oneshot::channel::<()>(), spaces.clone());
+        let first = stream::once(async move {
+            drop(unread);
+            std::io::Result::Ok(chunk)
+        });
+        let chunks = first.chain(stream::pending());
+        unfinished.push(world.send(request("POST", path, None, None).map(|_| Body::from_stream(chunks))));
+        tokio::select! {
+            biased;
+            Some(refusal) = tokio::task::unconstrained(unfinished.next()) => break refusal,
+            _ = read => {}
         }
         assert!(unfinished.len() * spaces.len() <= 64 << 20);
     };
