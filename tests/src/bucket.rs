@@ -53,6 +53,13 @@ impl Bucket {
     pub fn set_down(&self, is_down: bool) {
         self.contents.lock().is_down = is_down;
     }
+
+    /// The number of objects, and their size in bytes.
+    #[must_use]
+    pub fn usage(&self) -> (u64, u64) {
+        let objects = &self.contents.lock().objects;
+        (objects.len() as u64, objects.values().map(|content| content.len() as u64).sum())
+    }
 }
 
 async fn respond(
@@ -67,7 +74,8 @@ async fn respond(
         return StatusCode::SERVICE_UNAVAILABLE.into_response();
     }
     if method == Method::PUT {
-        contents.objects.insert(uri.path().to_owned(), body);
+        // The copy frees the connection's buffer, which is much larger than most objects.
+        contents.objects.insert(uri.path().to_owned(), Bytes::copy_from_slice(&body));
         return tag.into_response();
     }
     if method == Method::DELETE {

@@ -21,7 +21,7 @@ use crate::balance::drain::Drainer;
 use crate::balance::load::LoadExchange;
 use crate::certificates::orderer::Orderer;
 use crate::certificates::upkeep::Upkeep;
-use crate::features::archives::Archiver;
+use crate::features::archives::{Archiver, ThrottledStorage};
 use crate::features::audit::archiver::AuditArchiver;
 #[cfg(feature = "speech")]
 use crate::features::captions::{Captioner, Model};
