@@ -109,8 +109,6 @@ bugs! {
     OldLeaderHeard,
     /// After a partition, nodes wait ten seconds before they try to reach each other again.
     LateReconnect,
-    /// A follower answers a heartbeat only after its disk has synced.
-    HeartbeatAwaitsSync,
     /// A proposal fails at its deadline although the cluster is about to commit it.
     SlowCommitAbandoned,
     /// The leader appends each retry of a proposal.

@@ -21,7 +21,6 @@ use plenary_directory::model::{Node, NodeAddresses, NodeId, NodeStatus};
 use plenary_directory::state::{Applied, Command, State};
 use tokio::sync::{mpsc, watch};
 
-use super::acknowledge::Acknowledged;
 use super::compare;
 use super::config::config;
 use super::distance;
@@ -116,7 +115,6 @@ pub struct RaftNode {
     pub(super) incoming: tokio::sync::Mutex<Option<IncomingSnapshot>>,
     /// When the leader's last message arrived.
     pub(super) last_leader_message: Mutex<Option<Instant>>,
-    pub(super) acknowledged: Mutex<Option<Acknowledged>>,
     pub(super) pending: PendingProposals,
     /// How long this node's proposals have taken lately. It rises immediately, and halves with each quick one.
     pub(super) commit_time: Mutex<Duration>,
@@ -194,7 +192,6 @@ impl RaftNode {
             tree,
             incoming: tokio::sync::Mutex::new(None),
             last_leader_message: Mutex::new(None),
-            acknowledged: Mutex::default(),
             pending: PendingProposals::default(),
             commit_time: Mutex::default(),
             observer_reports: Mutex::default(),

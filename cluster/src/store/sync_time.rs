@@ -31,10 +31,15 @@ impl SyncTime {
         result
     }
 
+    /// How long the running sync has taken so far; zero if there is none.
+    pub(crate) fn running(&self) -> Duration {
+        self.0.lock().running_since.map(|since| since.elapsed()).unwrap_or_default()
+    }
+
     /// The median of the latest syncs, or the duration of the running one if that is longer.
     pub(crate) fn current(&self) -> Duration {
-        let Syncs { mut latest, running_since } = *self.0.lock();
+        let mut latest = self.0.lock().latest;
         latest.sort_unstable();
-        latest[SAMPLES / 2].max(running_since.map(|since| since.elapsed()).unwrap_or_default())
+        latest[SAMPLES / 2].max(self.running())
     }
 }

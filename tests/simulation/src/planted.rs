@@ -23,10 +23,7 @@ pub fn hunt(bug: Bug, seeds: impl IntoIterator<Item = u64>) -> HuntResult {
         // `LateReconnect` shows only in partition rounds. After other faults, the recovery deadline is too generous.
         let partition_rounds = (bug == Bug::LateReconnect).then_some(2);
         let archives = matches!(bug, Bug::SealStaleArchive | Bug::LateWriteToArchive | Bug::ArchiveNotErased);
-        let calls = matches!(
-            bug,
-            Bug::HeartbeatAwaitsSync | Bug::SlowCommitAbandoned | Bug::RetryAppended | Bug::ResumeWithoutLineage
-        );
+        let calls = matches!(bug, Bug::SlowCommitAbandoned | Bug::RetryAppended | Bug::ResumeWithoutLineage);
         let report =
             simulate(Settings { seed, bug: Some(bug), partition_rounds, archives, calls, ..Settings::default() });
         if let Some(violation) = report.violation {

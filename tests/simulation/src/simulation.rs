@@ -215,9 +215,6 @@ impl Simulation {
         if settings.archives {
             // Most of the load comes from the clients of the `Workload`.
             plan.clients = 1;
-            // An erasure schedules a purge of the log up to the snapshot. If the next snapshot schedules a shorter purge
-            // while the first still waits for a follower, a debug assertion in openraft 0.10.0-alpha.37 fails.
-            plan.tuning.keep_behind = 0;
             invariants.extend(invariants::of_archives());
         }
         let executor = Executor::new(random.fork());
