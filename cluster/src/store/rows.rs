@@ -15,7 +15,7 @@ use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use plenary_directory::format::struct_layout;
 use plenary_directory::record::{decode, encode, encode_value};
 use plenary_directory::state::{Change, Row};
@@ -55,6 +55,10 @@ const MAX_UNDO_BYTES_PER_WRITE: usize = 2 * 1024 * 1024;
 
 /// How long to wait for sled to close. It never finishes if it has failed to write a blob file, such as on a full disk.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Keeps batches and the closing of a database apart. sled has one lock for all databases of a process, and deadlocks
+/// if one closes while another writes a batch.
+static CLOSING: RwLock<()> = RwLock::new(());
 
 /// See [`MAX_UNDO_BYTES`].
 const BLOB_THRESHOLD: usize = 128 * 1024;
@@ -157,7 +161,7 @@ fn undo_interrupted_write(rows: &sled::Tree) -> Result<(), StorageFault> {
             }
         }
         batch.remove(name);
-        rows.apply_batch(batch)?;
+        apply_batch(rows, batch)?;
     }
     Ok(())
 }
@@ -213,6 +217,7 @@ impl SledRows {
 
     /// Closes the database, and waits at most [`CLOSE_TIMEOUT`] for its last writes. The log has the same changes.
     fn close(&self) {
+        let _no_batches = CLOSING.write();
         let (database, (closing, closed)) = (self.database.swap(None), mpsc::sync_channel::<()>(0));
         std::thread::spawn(move || drop((database, closing)));
         if closed.recv_timeout(CLOSE_TIMEOUT) == Err(mpsc::RecvTimeoutError::Timeout) {
@@ -225,6 +230,11 @@ impl Drop for SledRows {
     fn drop(&mut self) {
         self.close();
     }
+}
+
+fn apply_batch(rows: &sled::Tree, batch: Batch) -> sled::Result<()> {
+    let _nothing_closes = CLOSING.read();
+    rows.apply_batch(batch)
 }
 
 /// The existing generations of `folder` with their numbers, newest last.
@@ -318,14 +328,14 @@ impl Rows for SledRows {
                     batch.insert(undo_key(undo_records), encode(&before));
                     undo_records += 1;
                 }
-                database.rows.apply_batch(batch)?;
+                apply_batch(&database.rows, batch)?;
             }
             part.add(change);
         }
         let mut last = part.batch;
         (0..undo_records).for_each(|number| last.remove(undo_key(number)));
         last.insert(CHECKSUM_KEY, encode_value(&sum)?);
-        database.rows.apply_batch(last)?;
+        apply_batch(&database.rows, last)?;
         *known = sum;
         Ok(())
     }
