@@ -50,7 +50,7 @@ impl AuditContext<'_> {
         let user = actor.user_id.as_ref().and_then(|id| id.parse().ok());
         let text = serde_json::to_string(actor).ok()?;
         let seal = |subject| keyring.seal(subject, &text).map(|sealed| (subject, sealed));
-        let known = user.as_ref().and_then(|user| state.subject(tenant, user)).and_then(seal);
+        let known = user.as_ref().and_then(|user| state.subject_for_entries(tenant, user)).and_then(seal);
         let (subject, sealed) = known.or_else(|| seal(new_subject()?))?;
         let is_guest = user.as_ref().is_none_or(|user| user.kind() == UserKind::Guest);
         let network = (is_guest && state.cluster_version() >= pseudonyms::SINCE_CLUSTER_VERSION).then(|| {

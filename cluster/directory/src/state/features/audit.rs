@@ -21,6 +21,7 @@ use crate::model::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, Su
 use crate::state::command::metadata::AuditAction;
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::features::handover::HandoverCommand;
+use crate::state::features::people::accounts::digest_of;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
 use crate::state::{AccountCommand, Applied, AuditCommand, Command, ProfileCommand, State};
@@ -75,14 +76,27 @@ impl State {
         self.audit.range(from..).map(|(_, entry)| &**entry)
     }
 
-    /// The audit subject to use for a user's new entries, if the user already has entries. A user whose first two
-    /// requests were concurrent may have several subjects; any one will do.
+    /// The audit subject that is linked to a user. A user whose first two requests were concurrent may have several;
+    /// any one will do.
     #[must_use]
     pub fn subject(&self, tenant: &TenantId, user: &UserId) -> Option<SubjectId> {
         self.subjects(tenant, user).next()
     }
 
-    /// All audit subjects of a user.
+    /// The audit subject to use for a user's new entries; `None` if it must be a random one.
+    #[must_use]
+    pub fn subject_for_entries(&self, tenant: &TenantId, user: &UserId) -> Option<SubjectId> {
+        self.subject(tenant, user).or_else(|| self.derived_subject(tenant, user))
+    }
+
+    /// The subject of a throwaway id follows from that id, so its archived entries can be found and erased without a
+    /// link in memory. Such ids are random, so the subject reveals nothing. `None` once it is erased.
+    pub(crate) fn derived_subject(&self, tenant: &TenantId, user: &UserId) -> Option<SubjectId> {
+        let derived = user.is_throwaway().then(|| SubjectId::new((digest_of(tenant, user) >> 64) as u64));
+        derived.filter(|subject| !self.is_forgotten(*subject))
+    }
+
+    /// The audit subjects that are linked to a user.
     pub fn subjects(&self, tenant: &TenantId, user: &UserId) -> impl Iterator<Item = SubjectId> {
         let key = |subject| ((tenant.clone(), user.clone()), SubjectId::new(subject));
         self.subjects.range(key(0)..=key(u64::MAX)).map(|((_, subject), _)| *subject)

@@ -1,7 +1,8 @@
 //! The archives of the audit trail. Each holds the oldest entries of all tenants at the time when it was sealed, so the
 //! archives in their order, followed by the resident entries, are the whole trail.
 //!
-//! An archive is never rewritten. Erasure needs only the link from a user to their subject, which stays in memory.
+//! An archive is never rewritten. Erasure needs only the link from a user to their subject, which stays in memory, unless
+//! the subject follows from the user's id.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -13,7 +14,7 @@ use uuid::Uuid;
 use super::chain_of;
 use super::filter::Terms;
 use crate::format::struct_layout;
-use crate::model::{AuditEntry, FileId, MeetingId, StoredObject, SubjectId, TenantId, Timestamp};
+use crate::model::{AuditEntry, FileId, MeetingId, StoredObject, SubjectId, TenantId, Timestamp, UserId};
 use crate::record::{decode, encode, measure};
 use crate::state::{EventKind, Rejection, State};
 
@@ -28,6 +29,10 @@ pub const AUDIT_ARCHIVE_ENTRIES: usize = 5_000;
 const BYTES_MAX: usize = 4 << 20;
 
 pub(super) const DAY_MS: i64 = 24 * 3_600_000;
+
+/// How long a throwaway id stays linked after its last entry. Administrators find it by name meanwhile, and the links to
+/// recordings that it has got need the link.
+const THROWAWAY_LINK_MS: i64 = 2 * DAY_MS;
 
 /// What stays in memory of an archive: enough to tell that a search need not read it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -110,6 +115,12 @@ impl State {
         subjects.filter_map(|subject| Some((subject, &*self.archived_subjects.get(&subject)?.sealed)))
     }
 
+    /// The subject that a user may have in the archives although no link says so.
+    pub(crate) fn unlinked_subject(&self, tenant: &TenantId, user: &UserId) -> Option<SubjectId> {
+        let derived = self.derived_subject(tenant, user);
+        derived.filter(|subject| !self.audit_archives.is_empty() && self.owner(*subject).is_none())
+    }
+
     /// The entries whose arrival has made an archive of `size` entries due, oldest first. The newest `size` entries
     /// always stay in memory.
     pub fn audit_backlog(&self, size: usize) -> impl Iterator<Item = &AuditEntry> {
@@ -152,8 +163,27 @@ impl State {
             }
         }
         self.remove_audit_entries(archive.last);
+        if self.audit_archives.get_max().is_some_and(|(_, previous)| previous.day != archive.day) {
+            self.release_throwaway_subjects(archive.day.millis().saturating_sub(THROWAWAY_LINK_MS));
+        }
         self.audit_archives.insert(archive.last, Arc::clone(archive));
         self.objects.insert((AUDIT_TRAIL, archive.file()), Arc::clone(object));
+    }
+
+    /// Drops the links of the derived subjects that have no entry from that day on. Every visit can add one.
+    fn release_throwaway_subjects(&mut self, day_ms: i64) {
+        let Some(last) = self.audit_archives(0).rfind(|one| one.day.millis() < day_ms).map(|one| one.last) else {
+            return;
+        };
+        let is_derived = |subject: &SubjectId| {
+            let owner = self.index.subjects.get(subject);
+            owner.is_some_and(|(tenant, user)| self.derived_subject(tenant, user) == Some(*subject))
+        };
+        let old = self.archived_subjects.iter().filter(|(_, newest)| newest.sequence <= last);
+        for subject in old.map(|(subject, _)| *subject).filter(is_derived).collect::<Vec<SubjectId>>() {
+            self.archived_subjects.remove(&subject);
+            self.release_subject(subject);
+        }
     }
 
     /// Removes the resident entries up to a sequence number, and keeps the hashes at which their chains continue.

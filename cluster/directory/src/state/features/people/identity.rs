@@ -208,7 +208,10 @@ impl State {
 
     /// The audit subjects of a person.
     pub fn subjects_of<'s>(&'s self, identity: &'s PersonIdentity) -> impl Iterator<Item = SubjectId> + 's {
-        identity.users().flat_map(|user| self.subjects(&identity.tenant, &user).collect::<Vec<_>>())
+        identity.users().flat_map(|user| {
+            let unlinked = self.unlinked_subject(&identity.tenant, &user);
+            self.subjects(&identity.tenant, &user).chain(unlinked).collect::<Vec<_>>()
+        })
     }
 
     /// The participant records of a person in all resident meetings of the tenant.

@@ -235,6 +235,29 @@ fn a_person_whose_entries_are_all_archived_is_erased() {
 }
 
 #[test]
+fn a_guest_leaves_nothing_in_memory_and_can_still_be_erased() {
+    let (mut trail, name) = (Trail::new(), "guest_0192f3a47b5c7d8e9f0a1b2c3d4e5f60");
+    let subject = trail.log.state.subject_for_entries(&campus(), &user(name)).expect("it follows from the id");
+    trail.begin_day(1);
+    trail.log.run_for(Author { subject, ..author("campus", name) }, Command::RecordKeyReplacement);
+    trail.act("campus", "dan", 1);
+    let linked_on = |day| {
+        trail.begin_day(day);
+        trail.act("campus", "ada", 20);
+        trail.seal_all();
+        [name, "dan"].map(|name| trail.log.state.knows_user(&campus(), &user(name)))
+    };
+    assert_eq!([2, 3, 4].map(linked_on), [[true, true], [true, true], [false, true]]);
+
+    let state = &trail.log.state;
+    let subjects = Some(state.subjects_of(&state.whole_identity_of(&campus(), &user(name))).collect());
+    assert_eq!(state.find_audit_archives(&AuditFilter { subjects, ..AuditFilter::new(campus()) }).len(), 1);
+    assert_eq!(trail.log.run(forget(name)), Applied::Done);
+    assert_eq!(trail.log.state.forgotten().collect::<Vec<_>>(), [subject]);
+    assert_eq!(trail.log.state.subject_for_entries(&campus(), &user(name)), None);
+}
+
+#[test]
 fn retention_deletes_whole_days_with_the_links_to_their_people() {
     let mut trail = Trail::new();
     for (day, name, times) in [(1, "dan", 7), (2, "eve", 7), (3, "ada", 3), (4, "bob", 6)] {
