@@ -1,4 +1,4 @@
-//! A bucket on loopback that can have an outage. It has only the S3 requests that objects of up to 5 MiB need.
+//! A bucket on loopback that can have an outage. It has only the S3 requests that nodes send.
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -25,6 +25,8 @@ pub struct Bucket {
 #[derive(Debug, Default)]
 struct Contents {
     objects: BTreeMap<String, Bytes>,
+    /// The parts of running multipart uploads, by path and number.
+    parts: BTreeMap<String, BTreeMap<u32, Bytes>>,
     is_down: bool,
 }
 
@@ -73,6 +75,10 @@ async fn respond(
     if contents.is_down {
         return StatusCode::SERVICE_UNAVAILABLE.into_response();
     }
+    let query: BTreeMap<&str, &str> = uri.query().unwrap_or_default().split('&').map(parameter).collect();
+    if query.contains_key("uploads") || query.contains_key("uploadId") {
+        return (tag, contents.upload(&method, uri.path(), &query, &body)).into_response();
+    }
     if method == Method::PUT {
         // The copy frees the connection's buffer, which is much larger than most objects.
         contents.objects.insert(uri.path().to_owned(), Bytes::copy_from_slice(&body));
@@ -82,7 +88,7 @@ async fn respond(
         contents.objects.remove(uri.path());
         return StatusCode::NO_CONTENT.into_response();
     }
-    if uri.query().is_some_and(|query| query.contains("list-type")) {
+    if query.contains_key("list-type") {
         return "<ListBucketResult></ListBucketResult>".into_response();
     }
     let Some(content) = contents.objects.get(uri.path()) else { return StatusCode::NOT_FOUND.into_response() };
@@ -90,6 +96,28 @@ async fn respond(
     let last = last.min(content.len() - 1);
     let range = [(header::CONTENT_RANGE, format!("bytes {first}-{last}/{}", content.len()))];
     (StatusCode::PARTIAL_CONTENT, tag, range, content.slice(first..=last)).into_response()
+}
+
+impl Contents {
+    /// Begins, continues, completes or aborts a multipart upload, and returns the body of the response.
+    fn upload(&mut self, method: &Method, path: &str, query: &BTreeMap<&str, &str>, body: &[u8]) -> &'static str {
+        if let Some(number) = query.get("partNumber").and_then(|number| number.parse().ok()) {
+            self.parts.entry(path.to_owned()).or_default().insert(number, Bytes::copy_from_slice(body));
+            return "";
+        }
+        let parts = self.parts.remove(path).unwrap_or_default();
+        if query.contains_key("uploads") {
+            return "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>";
+        }
+        if method == Method::POST {
+            self.objects.insert(path.to_owned(), parts.into_values().collect::<Vec<_>>().concat().into());
+        }
+        "<CompleteMultipartUploadResult><ETag>1</ETag></CompleteMultipartUploadResult>"
+    }
+}
+
+fn parameter(text: &str) -> (&str, &str) {
+    text.split_once('=').unwrap_or((text, ""))
 }
 
 fn range(headers: &HeaderMap) -> Option<(usize, usize)> {

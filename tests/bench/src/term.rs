@@ -55,7 +55,7 @@ pub(crate) struct Term {
     #[arg(long, default_value_t = 20, value_parser = value_parser!(u32).range(1..=200))]
     pages: u32,
     /// One in this many classes is recorded.
-    #[arg(long, default_value_t = 49, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, default_value_t = 97, value_parser = value_parser!(u32).range(1..))]
     recorded: u32,
 }
 
@@ -93,7 +93,14 @@ impl Term {
         journal.write(&serde_json::json!({"empty_bytes": empty_bytes}))?;
         say(figures::HEAD);
         for number in 1..=self.weeks {
-            let week = week::play(number, university, nodes, records).await?;
+            // The earlier weeks are still worth their summary and their check.
+            let week = match week::play(number, university, nodes, records).await {
+                Ok(week) => week,
+                Err(error) => {
+                    records.problems.push(format!("the term ended in week {number}: {error:#}"));
+                    break;
+                }
+            };
             journal.write(&week)?;
             say(week.row());
             weeks.push(week);

@@ -137,6 +137,7 @@ async fn pollers_delay_neither_a_class_nor_another_platform() -> Result<()> {
     let (statuses, [message, history], call) =
         tokio::try_join!(flood(http, requests.map(Arc::from)), chat, open_rooms)?;
     say(format!("pollers: responses by status: {statuses:?}"));
+    ensure!(statuses.get(&200).is_some_and(|served| *served >= 100 * SECONDS), "the pollers were starved");
     report_duration("pollers: the slowest chat message", message, Duration::from_secs(1));
     report_duration("pollers: the slowest chat history", history, Duration::from_secs(1));
     report_duration("pollers: another platform's slowest call", call, Duration::from_secs(2));

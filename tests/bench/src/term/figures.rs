@@ -38,6 +38,8 @@ pub(super) struct Week {
     pub(super) restarted_bytes: u64,
     /// The meetings' records in memory, as the state counts them.
     pub(super) record_bytes: u64,
+    /// The audit entries in memory. They swing between two limits, and the memory with them.
+    pub(super) audit_entries: u64,
     pub(super) snapshot_bytes: u64,
     /// One node's data folder.
     pub(super) disk_bytes: u64,

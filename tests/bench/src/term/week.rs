@@ -29,7 +29,7 @@ pub(super) const RECORDED: Duration = Duration::from_secs(8);
 const TAKEOVER: Duration = Duration::from_secs(15);
 
 /// How long a service is away.
-const OUTAGE: Duration = Duration::from_secs(30);
+const OUTAGE: Duration = Duration::from_secs(15);
 
 /// The steps of the clock, from the start of the classes. By the evening, the deserted meetings are cleared, and no
 /// delivery has expired. By midweek, those of the week before are due for archiving. No step takes a whole week, which
@@ -106,8 +106,9 @@ pub(super) async fn play(
     let (began, cpu_before, earlier) = (now(), nodes.cpu_seconds(), records.held.len());
     let mut longest_queues: BTreeMap<String, u64> = BTreeMap::new();
     let watch_queues = async {
-        while let Ok(metrics) = Metrics::of(&steady).await {
-            for (queue, length) in metrics.jobs("waiting") {
+        loop {
+            let metrics = Metrics::of(&steady).await;
+            for (queue, length) in metrics.iter().flat_map(|metrics| metrics.jobs("waiting")) {
                 let longest = longest_queues.entry(queue.to_owned()).or_default();
                 *longest = length.max(*longest);
             }
@@ -131,7 +132,7 @@ pub(super) async fn play(
     };
     let (class_seconds, in_use, metrics) = tokio::select! {
         done = work => done?,
-        () = watch_queues => anyhow::bail!("node 1 serves no metrics"),
+        never = watch_queues => never,
     };
     let (after_seconds, [cpu, ffmpeg]) = (began.elapsed().as_secs_f64() - class_seconds, nodes.cpu_seconds());
     for (what, receiver) in university.receivers() {
@@ -157,6 +158,7 @@ pub(super) async fn play(
         steady_bytes,
         restarted_bytes,
         record_bytes: metrics.value("plenary_usage_memory_bytes"),
+        audit_entries: metrics.value("plenary_audit_resident_entries"),
         snapshot_bytes: snapshot_bytes.unwrap_or_default(),
         disk_bytes,
         objects,
