@@ -11,7 +11,7 @@ const BUDGET: u64 = 200;
 /// Seeds that are tried first, for bugs that need a rare order of events and would otherwise take most of a minute to
 /// find. If a change to the cluster invalidates a seed, the search finds another, and the test prints it.
 const FIRST_SEEDS: &[(Bug, u64)] =
-    &[(Bug::ConflictNotCut, 45), (Bug::OutboxTrimmedInSilence, 166), (Bug::OldLeaderHeard, 18)];
+    &[(Bug::CapOutsideApply, 68), (Bug::OutboxTrimmedInSilence, 166), (Bug::UnknownReportedRefused, 180)];
 
 #[test]
 fn every_planted_bug_is_detected() {
