@@ -10,7 +10,7 @@
 //!   sm          0x00 "applied", 0x00 "member"; rows of the state, or [`packs`]; their checksum; during a write,
 //!               undo records (see [`rows`])
 //!   meta        "installing"
-//! <data>/raft.sled.<n>/      the same, after it was recreated because a person was erased (see [`erasure`])
+//! <data>/raft.sled.<n>/      the same, after it was recreated, to drop garbage or an erased person (see [`erasure`])
 //! <data>/snapshots/<index>-<term>-<node>.snap      written, synced, renamed, folder synced
 //! ```
 //!

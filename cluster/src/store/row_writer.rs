@@ -233,7 +233,9 @@ impl Written {
         let before = match self {
             Self::Packs(revision) if !packs::are_outdated(*revision, state) => return Ok(()),
             // An erasure needs a new database, because sled keeps old rows in its files for a long time.
-            Self::Rows(before) if !is_packed && state.forgot_at() <= before.forgot_at() => Arc::clone(before),
+            Self::Rows(before) if !is_packed && state.forgot_at() <= before.forgot_at() && !rows.is_bloated() => {
+                Arc::clone(before)
+            }
             Self::Rows(_) | Self::Packs(_) => rows.recreate().map(|()| Arc::default())?,
         };
         let changes = state.changes_since(&before);
@@ -274,6 +276,7 @@ mod tests {
         fails: AtomicBool,
         /// Set to simulate written data that did not reach the disk.
         lost: AtomicBool,
+        is_bloated: AtomicBool,
     }
 
     impl Rows for RecordedRows {
@@ -297,7 +300,13 @@ mod tests {
         }
 
         fn recreate(&self) -> Result<(), StorageFault> {
+            self.batches.lock().clear();
+            self.is_bloated.store(false, Ordering::SeqCst);
             Ok(())
+        }
+
+        fn is_bloated(&self) -> bool {
+            self.is_bloated.load(Ordering::SeqCst)
         }
 
         fn check(&self) -> Result<(), StorageFault> {
@@ -344,6 +353,16 @@ mod tests {
         until("rows are written in a quiet period", || !rows.batches.lock().is_empty());
         drop(writer);
         assert_eq!(*rows.batches.lock(), [50]);
+    }
+
+    #[test]
+    fn bloated_rows_are_written_to_a_new_database() {
+        let (rows, mut written) = (RecordedRows::default(), Written::default());
+        for index in 1..=3 {
+            rows.is_bloated.fetch_or(index == 2, Ordering::SeqCst);
+            written.update(&rows, &state_at(index)).expect("written");
+        }
+        assert_eq!(*rows.batches.lock(), [2, 3]);
     }
 
     #[test]

@@ -11,6 +11,7 @@ use std::fs;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
@@ -56,6 +57,9 @@ const MAX_UNDO_BYTES_PER_WRITE: usize = 2 * 1024 * 1024;
 /// How long to wait for sled to close. It never finishes if it has failed to write a blob file, such as on a full disk.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The garbage that even the smallest database may have.
+const MIN_GARBAGE_BYTES: u64 = 32 * 1024 * 1024;
+
 /// Keeps batches and the closing of a database apart. sled has one lock for all databases of a process, and deadlocks
 /// if one closes while another writes a batch.
 static CLOSING: RwLock<()> = RwLock::new(());
@@ -84,6 +88,11 @@ pub(crate) trait Rows: std::fmt::Debug + Send + Sync + 'static {
 
     /// Removes all rows, leaving no trace on disk. An interrupted call also leaves no rows.
     fn recreate(&self) -> Result<(), StorageFault>;
+
+    /// Whether the files are mostly garbage, which only [`Self::recreate`] removes.
+    fn is_bloated(&self) -> bool {
+        false
+    }
 
     /// Fails if written data did not reach the disk, which is usually detected after `write` has returned. Never
     /// blocks.
@@ -189,6 +198,11 @@ struct Database {
     config: sled::Config,
     rows: sled::Tree,
     meta: sled::Tree,
+    file: PathBuf,
+    /// The size of all keys and values.
+    row_bytes: AtomicU64,
+    /// The size of the file after a write to the empty database, which has no garbage of earlier writes.
+    fresh_bytes: AtomicU64,
 }
 
 impl SledRows {
@@ -262,7 +276,7 @@ impl Database {
         // sled panics on some damaged files instead of returning an error.
         let read = || {
             let db = config.open()?;
-            Self::read(config.clone(), db.open_tree("sm")?, db.open_tree("meta")?)
+            Self::read(config.clone(), db.open_tree("sm")?, db.open_tree("meta")?, folder.join("db"))
         };
         catch_unwind(AssertUnwindSafe(read))
             .unwrap_or_else(|_| Err(StorageFault::Inconsistent("sled can't read the database".to_owned())))
@@ -273,21 +287,31 @@ impl Database {
             })
     }
 
-    fn read(config: sled::Config, rows: sled::Tree, meta: sled::Tree) -> Result<(Self, Checksum), StorageFault> {
+    fn read(
+        config: sled::Config,
+        rows: sled::Tree,
+        meta: sled::Tree,
+        file: PathBuf,
+    ) -> Result<(Self, Checksum), StorageFault> {
         undo_interrupted_write(&rows)?;
         let expected =
             rows.get(CHECKSUM_KEY)?.map(|value| decode::<Checksum, _>(&value)).transpose()?.unwrap_or_default();
-        let mut sum = Checksum::default();
+        let (mut sum, mut row_bytes) = (Checksum::default(), 0);
         for row in &rows {
             let (key, value) = row?;
             if key != CHECKSUM_KEY {
                 sum.add(&key, &value);
+                row_bytes += (key.len() + value.len()) as u64;
             }
         }
         if sum != expected {
             return Err(StorageFault::Inconsistent(format!("sled holds {sum:?} and should hold {expected:?}")));
         }
-        Ok((Self { config, rows, meta }, sum))
+        Ok((Self { config, rows, meta, file, row_bytes: row_bytes.into(), fresh_bytes: 0.into() }, sum))
+    }
+
+    fn file_bytes(&self) -> u64 {
+        fs::metadata(&self.file).map_or(0, |file| file.len())
     }
 }
 
@@ -311,7 +335,7 @@ impl Rows for SledRows {
 
     fn write(&self, changes: Changes<'_>) -> Result<(), StorageFault> {
         let (mut known, database) = (self.sum.lock(), self.database()?);
-        let mut sum = *known;
+        let (mut sum, mut row_bytes) = (*known, database.row_bytes.load(Ordering::Relaxed));
         let (mut part, mut undo_records, mut undo_bytes) = (PartialWrite::default(), 0, 0);
         for change in changes {
             let mut change = change?;
@@ -321,6 +345,9 @@ impl Rows for SledRows {
             }
             change.before.iter().for_each(|value| sum.remove(&change.key, value));
             change.after.iter().for_each(|value| sum.add(&change.key, value));
+            let size =
+                |value: &Option<Vec<u8>>| value.as_ref().map_or(0, |value| change.key.len() + value.len()) as u64;
+            row_bytes = (row_bytes + size(&change.after)).saturating_sub(size(&change.before));
             if !part.fits(&change) {
                 let PartialWrite { mut batch, before, bytes } = std::mem::take(&mut part);
                 undo_bytes += bytes;
@@ -336,8 +363,21 @@ impl Rows for SledRows {
         (0..undo_records).for_each(|number| last.remove(undo_key(number)));
         last.insert(CHECKSUM_KEY, encode_value(&sum)?);
         apply_batch(&database.rows, last)?;
+        database.row_bytes.store(row_bytes, Ordering::Relaxed);
+        if known.rows == 0 {
+            database.fresh_bytes.store(database.file_bytes(), Ordering::Relaxed);
+        }
         *known = sum;
         Ok(())
+    }
+
+    /// sled reuses only part of the space that removed rows leave, so its file grows with every archived meeting. The file
+    /// must at least double between two recreations, which keeps their cost per write constant.
+    fn is_bloated(&self) -> bool {
+        self.database.load().as_ref().is_some_and(|database| {
+            let [rows, fresh] = [&database.row_bytes, &database.fresh_bytes].map(|bytes| bytes.load(Ordering::Relaxed));
+            database.file_bytes() > MIN_GARBAGE_BYTES + (4 * rows).max(2 * fresh)
+        })
     }
 
     fn recreate(&self) -> Result<(), StorageFault> {
@@ -438,6 +478,22 @@ mod tests {
     }
 
     #[test]
+    fn a_file_is_bloated_once_most_of_its_rows_are_removed() {
+        const ROW_BYTES: usize = 4096;
+        let folder = tempfile::tempdir().expect("a folder");
+        let rows = SledRows::open(&folder.path().join("rows")).expect("opens");
+        let keys = || (0..MIN_GARBAGE_BYTES / ROW_BYTES as u64).map(|row| [&[1][..], &row.to_be_bytes()].concat());
+        let value = || Some(vec![1; ROW_BYTES]);
+        rows.write(&mut std::iter::once(change(0, None, Some(1)))).expect("written");
+        rows.write(&mut keys().map(|key| Ok(Change { key, before: None, after: value() }))).expect("written");
+        assert!(!rows.is_bloated());
+        rows.write(&mut keys().map(|key| Ok(Change { key, before: value(), after: None }))).expect("written");
+        assert!(rows.is_bloated());
+        rows.recreate().expect("recreated");
+        assert!(!rows.is_bloated());
+    }
+
+    #[test]
     fn a_large_deletion_is_not_copied_and_its_interruption_is_detected() {
         const ROW_BYTES: usize = 4096;
         let folder = tempfile::tempdir().expect("a folder");
@@ -451,7 +507,8 @@ mod tests {
 
         let database = rows.database().expect("open");
         assert!(database.rows.scan_prefix(UNDO_KEY).count() * ROW_BYTES <= MAX_UNDO_BYTES_PER_WRITE);
-        let read_again = Database::read(database.config.clone(), database.rows.clone(), database.meta.clone());
+        let Database { config, rows, meta, file, .. } = &*database;
+        let read_again = Database::read(config.clone(), rows.clone(), meta.clone(), file.clone());
         assert!(matches!(read_again, Err(StorageFault::Inconsistent(_))), "{read_again:?}");
     }
 
