@@ -10,6 +10,7 @@ use sha2::{Digest, Sha256};
 use uuid::{Builder, Uuid};
 
 use super::State;
+use crate::model::{TenantId, UserId};
 
 impl State {
     /// Derives a UUIDv7 for a record that `apply` creates. `seed` must be unique within the log entry. A counter
@@ -22,4 +23,10 @@ impl State {
         (random[0], random[1]) = (high, low);
         Builder::from_unix_timestamp_millis(millis, &random).into_uuid()
     }
+}
+
+/// Recognises a user without storing their id. Digests are stored, so this must never change.
+pub(crate) fn digest_of(tenant: &TenantId, user: &UserId) -> u128 {
+    let hash = Sha256::new().chain_update(tenant.as_bytes()).chain_update([0]).chain_update(user.as_bytes()).finalize();
+    u128::from_be_bytes(<[u8; 32]>::from(hash).as_chunks().0[0])
 }

@@ -21,9 +21,9 @@ use crate::model::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, Su
 use crate::state::command::metadata::AuditAction;
 use crate::state::eviction::{Group, Size, Writer};
 use crate::state::features::handover::HandoverCommand;
-use crate::state::features::people::accounts::digest_of;
 use crate::state::index::Index;
 use crate::state::invariant::ensure;
+use crate::state::records::digest_of;
 use crate::state::{AccountCommand, Applied, AuditCommand, Command, ProfileCommand, State};
 
 /// The scale factor for the limits, which are a thousand times lower in tests.

@@ -8,7 +8,8 @@ use crate::model::{
     UserId,
 };
 use crate::state::archives::deferred::{Deferred, Work};
-use crate::state::features::people::accounts::{Disabling, digest_of};
+use crate::state::features::people::accounts::Disabling;
+use crate::state::records::digest_of;
 use crate::state::records::participants::is_present;
 use crate::state::{
     AccountCommand, AccountRejection, Applied, Command, PersonIdentity, Proposal, Rejection, Secret, State,

@@ -1,12 +1,11 @@
 //! Lookups of accounts, invitations and API keys, and of who has lost their access.
 
-use sha2::{Digest, Sha256};
-
 use crate::format::struct_layout;
 use crate::model::{Account, ApiKey, Invitation, InvitationId, KeyId, Profile, TenantId, UserId, UserKind};
 use crate::state::State;
 use crate::state::features::accounts::appointments::Appointment;
 use crate::state::index::lookup::Term;
+use crate::state::records::digest_of;
 
 /// The latest disabling of a user. It is kept after they are enabled, so that their earlier tokens stay invalid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -144,10 +143,4 @@ impl State {
             || self.is_disabled(tenant, user);
         is_known && user.address().is_none()
     }
-}
-
-/// Recognises an erased user without storing their id. Digests are stored, so this must never change.
-pub(crate) fn digest_of(tenant: &TenantId, user: &UserId) -> u128 {
-    let hash = Sha256::new().chain_update(tenant.as_bytes()).chain_update([0]).chain_update(user.as_bytes()).finalize();
-    u128::from_be_bytes(<[u8; 32]>::from(hash).as_chunks().0[0])
 }
