@@ -46,7 +46,7 @@ pub(crate) struct Term {
     #[arg(long, default_value_t = 15, value_parser = value_parser!(u32).range(1..=40))]
     weeks: u32,
     /// The number of classes in the whole term, which is rounded up to the same number in each week.
-    #[arg(long, default_value_t = 5_000, value_parser = value_parser!(u32).range(1..))]
+    #[arg(long, default_value_t = 10_000, value_parser = value_parser!(u32).range(1..))]
     classes: u32,
     /// The students that a course has on average.
     #[arg(long, default_value_t = 20, value_parser = value_parser!(u32).range(5..=45))]
