@@ -2,19 +2,23 @@
 
 use std::fs;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_directory::state::AUDIT_TRAIL;
 use plenary_tests::{Cluster, DEFAULTS, Rest, say, until};
 use reqwest::Method;
 use serde_json::{Value, json};
+use tokio::time::{MissedTickBehavior, interval};
 
 const CLASS_SIZE: usize = 40;
 
 /// Just over 20,000 students.
 const CLASSES: usize = 502;
+
+/// These students never connect, so each takes one of the node's 2,000 places for ten seconds. At this rate, they fit.
+const CLASS_INTERVAL: Duration = Duration::from_millis(300);
 
 fn user(cluster: &Cluster, rest: &Rest, name: &str, user_type: &str) -> Result<Rest> {
     Ok(rest.with_token(cluster.token_with_claims("default", name, name, user_type)?))
@@ -67,7 +71,12 @@ fn archives(cluster: &Cluster) -> Result<Vec<PathBuf>> {
 async fn the_joins_of_20000_people_stay_verifiable_and_erasable() -> Result<()> {
     let mut cluster = Cluster::start_with(1, 1, DEFAULTS).await?;
     let rest = cluster.node(1).rest()?;
-    stream::iter(0..CLASSES).map(|class| hold_class(&cluster, &rest, class)).buffered(2).try_collect::<()>().await?;
+    let mut starts = interval(CLASS_INTERVAL);
+    starts.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    for class in 0..CLASSES {
+        starts.tick().await;
+        hold_class(&cluster, &rest, class).await?;
+    }
     until("the old entries are archived", async || {
         let (resident, archives) = ("plenary_audit_resident_entries", "plenary_audit_archives");
         let node = cluster.node(1);
