@@ -32,6 +32,9 @@ pub(super) const DROP_INTERVAL: Duration = Duration::from_millis(200);
 /// Retransmissions repair less than that, and what a single pause or burst has cost.
 const OVERFLOW: (u32, u64) = (3, 2);
 
+/// A worker is catching up if the sockets held at least this many bytes, and the next report has at most this percentage.
+const CATCHING_UP: (u64, u64) = (64 * 1024, 95);
+
 /// After this many cuts in a row, or periods above the bandwidth, speakers and shared screens are paused too.
 const URGENT_CUTS: u32 = 10;
 
@@ -77,6 +80,8 @@ pub(super) struct Drops {
     pub(super) speech: u64,
     pub(super) other: u64,
     pub(super) received: u64,
+    /// What waits in the sockets now.
+    pub(super) unread_bytes: u64,
 }
 
 #[derive(Debug, Default)]
@@ -91,6 +96,8 @@ pub(super) struct Governor {
     long_turn_end: Option<Instant>,
     /// The number of reports in a row with too many drops.
     overflows: u32,
+    /// What waited in the sockets at the latest report.
+    unread_bytes: u64,
     cuts_in_a_row: u32,
     /// When the period began, and its longest lag.
     period: Option<(Instant, Duration)>,
@@ -144,6 +151,11 @@ impl Governor {
 
     /// Speech has its own buffer, so there is time to see whether the drops go on.
     pub(super) fn handle_drops(&mut self, drops: Drops) -> Option<Input<'static>> {
+        // A large buffer takes seconds to drain. Cutting all that time would give up far more video than is necessary.
+        let before = std::mem::replace(&mut self.unread_bytes, drops.unread_bytes);
+        if before >= CATCHING_UP.0 && 100 * drops.unread_bytes <= CATCHING_UP.1 * before {
+            self.behind = Duration::ZERO;
+        }
         let has_overflowed = drops.speech > 0 || 100 * drops.other > OVERFLOW.1 * drops.received;
         self.overflows = if has_overflowed { self.overflows + 1 } else { 0 };
         (self.overflows >= OVERFLOW.0).then(|| self.cut_for_overload())
@@ -255,10 +267,34 @@ mod tests {
     }
 
     #[test]
+    fn a_backlog_that_shrinks_costs_no_further_video() {
+        let cuts = |percent: u64| {
+            let (mut governor, mut end, mut unread_bytes, mut cuts) = (Governor::default(), clock(), 4_000_000, 0);
+            for _ in 0..10 {
+                governor.handle_drops(Drops { speech: 0, other: 0, received: 1_000, unread_bytes });
+                unread_bytes = unread_bytes * percent / 100;
+                for _ in 0..10 {
+                    end += TURN;
+                    let turn = Turn { end, busy: TURN, is_behind: true, video_delay: None };
+                    cuts += usize::from(governor.handle_turn(turn, false, Utilisation::default).is_some());
+                }
+            }
+            cuts
+        };
+        assert_eq!(cuts(80), 0);
+        assert!(cuts(100) > 10);
+    }
+
+    #[test]
     fn only_drops_that_go_on_cost_video() {
         let cuts = |reports: &[(u64, u64)]| {
             let mut governor = Governor::default();
-            let drops = reports.repeat(6).into_iter().map(|(speech, other)| Drops { speech, other, received: 1_000 });
+            let drops = reports.repeat(6).into_iter().map(|(speech, other)| Drops {
+                speech,
+                other,
+                received: 1_000,
+                unread_bytes: 0,
+            });
             drops.filter_map(|drops| governor.handle_drops(drops)).count()
         };
         assert_eq!([cuts(&[(0, 50)]), cuts(&[(1, 0)])], [2, 2]);

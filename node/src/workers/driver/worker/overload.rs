@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use plenary_media::io::Input;
 
 use super::Worker;
+use crate::socket_drops;
 use crate::workers::driver::governor::{DROP_INTERVAL, Drops, Turn, Utilisation};
 
 /// The totals of the datagrams that a worker has received, and that were dropped before.
@@ -68,6 +69,7 @@ impl Worker {
             speech: speech_drops.saturating_sub(before.speech_drops),
             other: main_drops.saturating_sub(before.main_drops) + of_link,
             received: from_clients + relayed - before.from_clients - before.relayed,
+            unread_bytes: self.parts.sockets.iter().map(|socket| socket_drops::unread_bytes(&socket.fd())).sum(),
         };
         if let Some(input) = self.parts.governor.as_mut().and_then(|governor| governor.handle_drops(drops)) {
             self.scale_video(input);
