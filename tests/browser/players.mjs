@@ -119,8 +119,18 @@ test('hls.js and ffmpeg play a stream behind nginx through two takeovers to its 
     Object.assign(window, { errors: [], shown: [] });
     hls.on(window.Hls.Events.ERROR, (_, { details, fatal }) => window.errors.push(fatal ? `fatal ${details}` : details));
     hls.on(window.Hls.Events.FRAG_CHANGED, (_, { frag }) => window.shown.push(frag.cc));
+    const video = document.querySelector('video');
+    // A failed wait prints this.
+    const debug = () => ({
+      errors: window.errors,
+      time: video.currentTime,
+      duration: video.duration,
+      buffered: Array.from(video.buffered, (_, index) => [video.buffered.start(index), video.buffered.end(index)]),
+      playlist: hls.latestLevelDetails?.m3u8.split('\n'),
+    });
+    window.plenary = { debug };
     hls.loadSource(url);
-    hls.attachMedia(document.querySelector('video'));
+    hls.attachMedia(video);
   }, index);
   await page.evaluate(lookForGreen);
   await plays(page);
