@@ -168,10 +168,16 @@ export {
 } from './features/participants/roster';
 export { isOnStage, isWebinar } from './features/webinars/webinars';
 export { SLIDE_LIMITS, Slides, type RenderedSlide } from './features/slides/slides';
-export { StoredRecordings } from './features/recordings/stored-recordings';
+export {
+  StoredRecordings,
+  type RecordingReadOptions,
+  type RecordingSearchOptions,
+  type SummaryPointDraft,
+} from './features/recordings/stored-recordings';
 export type {
   CreatedInvitation,
   CurrentUser,
+  ExternalProcessing,
   ImportColumn,
   ImportedUser,
   ImportField,
@@ -188,7 +194,10 @@ export type {
   RecordedWhiteboard,
   RecordingAccess,
   RecordingDetails,
+  RecordingPlayback,
+  RecordingSearch,
   RecordingShare,
+  RecordingSummary,
   RoleName,
   ShareAudience,
   SkippedRow,

@@ -87,6 +87,19 @@ export interface RecordingNotice {
   consentNeeded: boolean;
   /** Speech is being transcribed. */
   liveCaptions: boolean;
+  /** What is sent to servers outside the cluster. Tell people about it when you ask for their consent. */
+  externalProcessing?: Rest.ExternalProcessing;
+}
+
+/** Ignores the values of later versions, since nobody can have been told what they mean. */
+export function readRecordingNotice(data: Received<Rest.RecordingNotice>): RecordingNotice {
+  const { external_processing: sent } = data;
+  return {
+    isActive: data.is_active === true,
+    consentNeeded: data.consent_needed === true,
+    liveCaptions: data.live_captions === true,
+    ...((sent === 'text' || sent === 'speech') && { externalProcessing: sent }),
+  };
 }
 
 export interface JoinRequest {
@@ -241,12 +254,7 @@ export class Api {
 
   /** Whether a meeting is recorded, or will be. Needs no token. */
   async recordingNotice(id: string): Promise<RecordingNotice> {
-    const data: Received<Rest.RecordingNotice> = await this.inMeeting(id, 'GET', 'recordings/notice');
-    return {
-      isActive: data.is_active === true,
-      consentNeeded: data.consent_needed === true,
-      liveCaptions: data.live_captions === true,
-    };
+    return readRecordingNotice(await this.inMeeting(id, 'GET', 'recordings/notice'));
   }
 
   async startMeeting(id: string, options?: RehearsalOptions): Promise<void> {

@@ -4,7 +4,7 @@ import type { Api } from './api';
 import type { ResponseData } from './routes';
 
 /** Query parameters. Those that are undefined or empty are not sent. */
-export type QueryValues = Record<string, string | number | undefined>;
+export type QueryValues = Record<string, string | number | boolean | undefined>;
 
 /** Selects a page of a list. */
 export interface PageQuery {

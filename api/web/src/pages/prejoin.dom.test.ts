@@ -3,16 +3,17 @@ import { render, screen, waitFor } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
 import type { InterruptedCall } from '../storage/interrupted-call';
-import { loadPrefs } from '../storage/prefs';
+import { loadPrefs, saveConsent } from '../storage/prefs';
 import { createCall, joinAs, MEETING, push } from '../testing/call';
 import { click, shows, textsOf, user } from '../testing/page';
 import { server } from '../testing/server';
 import PreJoin from './PreJoin.svelte';
 
 const JOIN = `POST ${MEETING}/join`;
+const CONSENT = `POST ${MEETING}/recordings/consent`;
 const OWN = { id: 'first', name: 'Me', consent: undefined, isConnected: true } as const;
 
-function open(preview: Partial<MeetingPreview>, interrupted?: InterruptedCall) {
+function open(preview: Partial<MeetingPreview>, interrupted?: InterruptedCall, notice: object = {}) {
   const call = createCall('attendee');
   const getUserMedia = vi.fn(() => Promise.reject(new DOMException('', 'NotFoundError')));
   vi.stubGlobal('navigator', {
@@ -21,7 +22,7 @@ function open(preview: Partial<MeetingPreview>, interrupted?: InterruptedCall) {
     mediaDevices: { getUserMedia, enumerateDevices: async () => [] },
   });
   vi.spyOn(call.meeting, 'prepare').mockResolvedValue();
-  server.respond(`GET ${MEETING}/recordings/notice`, { consent_needed: true, is_active: true });
+  server.respond(`GET ${MEETING}/recordings/notice`, { consent_needed: true, is_active: true, ...notice });
   render(PreJoin, {
     meeting: 'meeting_1',
     preview: { isLive: true, e2ee: false, ...preview } as MeetingPreview,
@@ -91,6 +92,41 @@ it('stays a second device after a reload', async () => {
   expect(await server.received(JOIN)).toMatchObject({ second_device: true });
 });
 
+it('says what is sent to other servers, and gives consent to exactly that', async () => {
+  open({}, undefined, { external_processing: 'text' });
+  await shows('processing-notice', 'sent as text, with your name');
+  await click('prejoin-agree', 'join');
+  await server.received(JOIN);
+  expect(await server.received(CONSENT)).toEqual({ consent: true, external_processing: 'text' });
+});
+
+it('does not take a preselected answer as consent to other servers', async () => {
+  saveConsent('meeting_1', true);
+  const { call } = open({}, undefined, { external_processing: 'speech' });
+  await shows('processing-notice', 'Your recorded voice');
+  const answer = vi.spyOn(call.recordings, 'answer');
+  await Promise.all([new Promise((resolve) => call.meeting.on('joined', resolve)), click('join')]);
+  await server.received(JOIN);
+  expect(answer).not.toHaveBeenCalled();
+});
+
+it('says the same in the call, and gives no such consent if the notice is missing', async () => {
+  const { recordings } = await joinAs('attendee');
+  const answerAgain = async (): Promise<unknown> => {
+    await click('consent-agree');
+    const body = await server.received(CONSENT);
+    await waitFor(() => expect(recordings.isAskedAgain).toBe(false));
+    return body;
+  };
+  server.refuse(`GET ${MEETING}/recordings/notice`, 403, {});
+  recordings.isAskedAgain = true;
+  expect(await answerAgain()).toEqual({ consent: true });
+  server.respond(`GET ${MEETING}/recordings/notice`, { external_processing: 'speech' });
+  recordings.isAskedAgain = true;
+  await shows('consent-note', 'Your recorded voice');
+  expect(await answerAgain()).toEqual({ consent: true, external_processing: 'speech' });
+});
+
 it('sends the answer about a running stream after the join', async () => {
   open({ isStreaming: true });
   await click('prejoin-stream-decline', 'join');
@@ -105,6 +141,6 @@ it('asks about the stream only after the question about the recording', async ()
   recordings.isAskedAgain = true;
   await waitFor(() => expect(textsOf('stream-question')).toEqual([]));
   await click('consent-decline');
-  await server.received(`POST ${MEETING}/recordings/consent`);
+  await server.received(CONSENT);
   await shows('stream-question', 'Do you want to be in the stream?');
 });

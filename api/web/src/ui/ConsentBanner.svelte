@@ -5,6 +5,8 @@
 
   interface Props {
     question: string;
+    /** Unlike the hint, this is never folded away. */
+    note?: string | undefined;
     hint: string;
     words: { details: string; agree: string; decline: string };
     icon?: IconName;
@@ -16,7 +18,7 @@
     onanswer: (agrees: boolean) => unknown;
   }
 
-  let { question, hint, words, icon, error, name, hintTestid, onanswer }: Props = $props();
+  let { question, note, hint, words, icon, error, name, hintTestid, onanswer }: Props = $props();
 
   let showsDetails = $state(false);
 </script>
@@ -25,6 +27,7 @@
   {#if icon}<Icon name={icon} size={20} />{/if}
   <p>
     {question}
+    {#if note !== undefined}<span data-testid="{name}-note">{note}</span>{/if}
     <button type="button" class="details" aria-expanded={showsDetails} onclick={() => (showsDetails = !showsDetails)}>
       {words.details}
     </button>

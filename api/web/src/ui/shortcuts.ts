@@ -109,6 +109,7 @@ function isButton(target: EventTarget | null): boolean {
 function isBusy(target: EventTarget | null): boolean {
   return (
     target instanceof HTMLElement &&
-    (target.isContentEditable || target.matches('input, textarea, select, dialog *, [data-drawable] *, .excalidraw *'))
+    (target.isContentEditable ||
+      target.matches('input:not([type=range]), textarea, select, dialog *, [data-drawable] *, .excalidraw *'))
   );
 }

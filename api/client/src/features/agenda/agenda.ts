@@ -3,6 +3,7 @@ import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
 import type { AgendaEntry, AgendaMeeting, ListedRecording, LiveMeeting, PastOccurrence } from '../../rest/generated';
 import { type PageQuery, readPage } from '../../rest/lists';
+import type { RecordingReadOptions } from '../recordings/stored-recordings';
 
 export interface PlannedOptions extends PageQuery {
   /** An RFC 3339 time, or a date in UTC. By default, the list begins with what is not over yet. */
@@ -15,7 +16,7 @@ export interface PastOptions extends PageQuery {
   q?: string;
 }
 
-export interface RecordingListOptions extends PastOptions {
+export interface RecordingListOptions extends PastOptions, RecordingReadOptions {
   /** `all` is for administrators. */
   scope?: 'mine' | 'all';
 }

@@ -12,6 +12,7 @@ import type {
 import type { MeetingData } from '../../rest/routes';
 import type { TableOptions } from '../../tables';
 import { type ChatEntry, readEntry } from '../chat/entries';
+import type { RecordingReadOptions } from '../recordings/stored-recordings';
 
 /** The start and the end of an occurrence. */
 export type Period = Pick<HeldOccurrence, 'started_at' | 'ended_at'>;
@@ -29,7 +30,7 @@ export interface RecapPage<Item> {
   next: string | undefined;
 }
 
-type Query = Record<string, string | number | undefined>;
+type Query = Record<string, string | number | boolean | undefined>;
 type NamedList<Name extends string> = MeetingData<'GET', Name> & Record<Name, unknown> & { next_cursor?: string };
 
 /** The default number of chat messages on a page. */
@@ -126,12 +127,12 @@ export class Recap {
   }
 
   /** The recordings of an occurrence, or of all occurrences. Only this method accepts a rejoin token. */
-  async recordings(period?: Period): Promise<StoredRecording[]> {
-    return (await this.#page('recordings', period)).items;
+  async recordings(period?: Period, options?: RecordingReadOptions): Promise<StoredRecording[]> {
+    return (await this.#page('recordings', period, options)).items;
   }
 
   /** Reads a list whose field in the response has the name of its path. */
-  async #page<Name extends string>(name: Name, period?: Period, options: RecapPageOptions = {}) {
+  async #page<Name extends string>(name: Name, period?: Period, options: RecapPageOptions | RecordingReadOptions = {}) {
     const data = (await this.#get(name, { ...within(period), ...options })) as NamedList<Name>;
     return { items: data[name], next: data.next_cursor };
   }

@@ -92,6 +92,24 @@ it('records the room that we are in', async () => {
   ]);
 });
 
+it('gives consent to external processing only when told to, and knows no values of later versions', async () => {
+  const recordings = new Recordings(meeting);
+  await recordings.answer(true);
+  await recordings.answer(true, 'text');
+  await recordings.answer(false, 'speech');
+  expect(requests.map(([, , body]) => body)).toEqual([
+    { consent: true },
+    { consent: true, external_processing: 'text' },
+    { consent: false },
+  ]);
+  const read = [];
+  for (const value of ['speech', 'text', null, 'video']) {
+    answer = { external_processing: value };
+    read.push((await recordings.notice()).externalProcessing);
+  }
+  expect(read).toEqual(['speech', 'text', undefined, undefined]);
+});
+
 it('asks again for hosts only', async () => {
   const recordings = new Recordings(meeting);
   let asked = 0;

@@ -2,6 +2,8 @@
 import { Emitter } from '../../events';
 import type { Meeting } from '../../meeting';
 import type { ConsentList, ConsentName, RecordingInfo, RecordingList } from '../../protocol/messages';
+import { readRecordingNotice, type RecordingNotice } from '../../rest/api';
+import type { ExternalProcessing } from '../../rest/generated';
 import { canModerate } from '../moderation/hosts';
 
 export interface RecordingEvents {
@@ -94,9 +96,18 @@ export class Recordings extends Emitter<RecordingEvents> {
     await this.meeting.request({ type: 'data', topic: ASK, ...(participant !== undefined && { to: participant }) });
   }
 
-  /** Agrees to be recorded, or declines. This can be changed at any time. */
-  async answer(agrees: boolean): Promise<void> {
-    await this.meeting.rest('POST', 'recordings/consent', { consent: agrees });
+  /** What to tell the user when asking for consent. Before joining, use `Api.recordingNotice`. */
+  async notice(): Promise<RecordingNotice> {
+    return readRecordingNotice(await this.meeting.rest('GET', 'recordings/notice'));
+  }
+
+  /**
+   * Agrees to be recorded, or declines. This can be changed at any time. Pass the notice's `externalProcessing` only if
+   * the user was told about it. Without it, nothing that they say is sent to other servers.
+   */
+  async answer(agrees: boolean, externalProcessing?: ExternalProcessing): Promise<void> {
+    const processing = agrees && externalProcessing !== undefined && { external_processing: externalProcessing };
+    await this.meeting.rest('POST', 'recordings/consent', { consent: agrees, ...processing });
   }
 
   /** Erases our media and captions from the recordings. The recordings can't be played until erasure is complete. */

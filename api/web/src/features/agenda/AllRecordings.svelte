@@ -26,7 +26,7 @@
   const q = $derived(query.get('q'));
 
   function search(agenda: Agenda, filter: RecordingListOptions): Paged<ListedRecording> {
-    return new Paged((cursor) => agenda.recordings({ ...filter, cursor }));
+    return new Paged((cursor) => agenda.recordings({ ...filter, cursor, compose: false }));
   }
 </script>
 

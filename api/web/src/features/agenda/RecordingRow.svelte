@@ -27,9 +27,9 @@
 </script>
 
 <Row
-  title={meeting.meeting_name}
+  title={recording.title ?? meeting.meeting_name}
   href={recordingLink(meeting.id, recording.id)}
-  facts={when === undefined ? details : [when, length, room]}
+  facts={[recording.title !== null && meeting.meeting_name, ...(when === undefined ? details : [when, length, room])]}
   testid="listed-recording"
 >
   {#snippet lead()}

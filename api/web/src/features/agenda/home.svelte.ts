@@ -28,7 +28,7 @@ export class HomeLists {
     });
     this.past = new Paged(async () => ({ ...(await agenda.past({ limit: RECENT_LIMIT })), next: undefined }));
     this.recordings = new Paged(async () => ({
-      ...(await agenda.recordings({ limit: RECENT_LIMIT })),
+      ...(await agenda.recordings({ limit: RECENT_LIMIT, compose: false })),
       next: undefined,
     }));
   }

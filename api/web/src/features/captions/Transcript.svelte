@@ -1,6 +1,6 @@
 <script lang="ts">
   // A searchable transcript. The current line stays in view unless the user scrolls away.
-  import { tick } from 'svelte';
+  import { type Snippet, tick } from 'svelte';
 
   import { hasWords, piecesOf, wordsOf } from '../../search/words';
   import Icon from '../../ui/Icon.svelte';
@@ -13,11 +13,15 @@
     current: string | undefined;
     /** The placeholder for an empty transcript. */
     empty: string;
+    /** False where the page has a search of its own. */
+    hasSearch?: boolean;
     /** Called when a line is selected. */
     onselect?: (row: TranscriptRow) => void;
+    /** A control at the end of each line. */
+    action?: Snippet<[TranscriptRow]> | undefined;
   }
 
-  let { rows, current, empty, onselect }: Props = $props();
+  let { rows, current, empty, hasSearch = true, onselect, action }: Props = $props();
 
   let search = $state('');
   let scroller: HTMLElement | undefined = $state();
@@ -69,14 +73,14 @@
 {/snippet}
 
 <div class="transcript flex-column">
-  <input
-    type="search"
-    class="text-input"
-    bind:value={search}
-    placeholder={words.search}
-    aria-label={words.search}
-    data-testid="search-transcript"
-  />
+  {#if hasSearch}<input
+      type="search"
+      class="text-input"
+      bind:value={search}
+      placeholder={words.search}
+      aria-label={words.search}
+      data-testid="search-transcript"
+    />{/if}
   <p class="visually-hidden" role="status">{search === '' ? '' : words.found(found.length)}</p>
   <!-- Focusable, so that the keyboard can scroll it. -->
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
@@ -107,6 +111,7 @@
           {:else}
             <p dir="auto">{@render said(row)}</p>
           {/if}
+          {#if action}<span class="action">{@render action(row)}</span>{/if}
         </li>
       {/each}
     </ol>
@@ -187,6 +192,11 @@
   li[aria-current] button {
     background: var(--sunken);
     font-weight: 550;
+  }
+
+  .action {
+    grid-column: 3;
+    margin-inline: -0.6rem;
   }
 
   .interim {

@@ -5,5 +5,6 @@ export const actions = {
   'captions.stop': 'Turned off captions',
   'captions.permit': 'Allowed a participant to write captions',
   'captions.forbid': 'Stopped a participant from writing captions',
+  'captions.correct': 'Corrected a line of a transcript',
   'captions.delete': 'Deleted captions',
 };

@@ -47,11 +47,14 @@
       <Table label={words.title} {columns} {rows} key={(one) => one.queue}>
         {#snippet row(one)}
           {@const title = titles[one.queue] ?? one.queue}
+          {@const causes = new Set([one, ...one.barred_nodes].flatMap(({ problem }) => problem ?? []))}
           <td>
             {title}
-            {#if one.problem !== null}<small class="quiet"><bdi>{plain(one.problem)}</bdi></small>{/if}
-            {#each one.barred_nodes as { node_id: node, problem } (node)}
-              <small class="quiet">{words.barred(String(node), plain(problem))}</small>
+            {#each causes as cause (cause)}
+              <p class="error-text" data-testid="cause"><bdi>{plain(cause)}</bdi></p>
+              {#each one.barred_nodes.filter(({ problem }) => problem === cause) as { node_id: node } (node)}
+                <p>{words.barred(String(node))}</p>
+              {/each}
             {/each}
           </td>
           <td>{clusterText.number(one.waiting)}</td>
@@ -79,8 +82,7 @@
 </Card>
 
 <style>
-  small {
-    display: block;
+  td p {
     font-weight: 400;
   }
 

@@ -16,4 +16,5 @@ export const ltiText = translated('lti', {
   noRecordings: 'There are no recordings yet.',
   published: 'Visible to learners',
   onlyInstructors: 'Only for instructors',
+  onlyHosts: 'Only instructors who were in the meeting can edit its recording.',
 });

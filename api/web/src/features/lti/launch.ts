@@ -6,6 +6,7 @@ import { inTab } from '../../storage/store';
 
 export interface RoomRecording {
   id: string;
+  title: string | null;
   started_at: string;
   duration_seconds: number;
   breakout_room: string | null;
@@ -76,4 +77,9 @@ export async function joinLink(name: string): Promise<string> {
 
 export async function publish(recording: string, isPublished: boolean): Promise<void> {
   await request('publish', { recording_id: recording, published: String(isPublished) });
+}
+
+/** A link that opens a recording's page as its host. */
+export async function editLink(recording: string): Promise<string> {
+  return (await request<{ url: string }>('edit', { recording_id: recording })).url;
 }

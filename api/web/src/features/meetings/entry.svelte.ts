@@ -75,7 +75,9 @@ export class Entry {
     const invitation = rememberSecret('invitation', this.meeting, undefined);
     const tokens = [isPersonalInvitation(invitation) ? invitation : [], this.people.map(({ token }) => token)];
     const apis = [...own, ...tokens.flat().map((userToken) => new Api(ROOT, { userToken }))];
-    const lists = await Promise.all(apis.map((api) => new StoredRecordings(api, this.meeting).list().catch(() => [])));
+    const lists = await Promise.all(
+      apis.map((api) => new StoredRecordings(api, this.meeting).list({ compose: false }).catch(() => [])),
+    );
     this.hasRecordings = lists.flat().length > 0;
   }
 

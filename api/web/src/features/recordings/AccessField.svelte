@@ -9,12 +9,10 @@
     label: string;
     levels: readonly Level[];
     value: Level;
-    /** Whether the recording has a composite, or is getting one. */
-    isComposed: boolean;
     testid: string;
   }
 
-  let { label, levels, value = $bindable(), isComposed, testid }: Props = $props();
+  let { label, levels, value = $bindable(), testid }: Props = $props();
 
   const id = $props.id();
   const page = usePage();
@@ -31,8 +29,5 @@
       {#each offered as level (level)}<option value={level}>{words.levels[level]}</option>{/each}
     </select>
   </label>
-  <small {id} class="quiet">
-    {words.levelHints[value]}
-    {#if !isComposed && (value === 'play' || value === 'download')}<strong>{words.needsVideo}</strong>{/if}
-  </small>
+  <small {id} class="quiet">{words.levelHints[value]}</small>
 </div>

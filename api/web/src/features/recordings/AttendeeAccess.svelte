@@ -12,11 +12,10 @@
     recordings: StoredRecordings;
     id: string;
     access: RecordingAccess;
-    isComposed: boolean;
     onchange: (access: RecordingAccess) => void;
   }
 
-  let { recordings, id, access, isComposed, onchange }: Props = $props();
+  let { recordings, id, access, onchange }: Props = $props();
 
   const LEVELS: readonly RecordingAccess[] = ['hosts', ...SHARE_LEVELS];
 
@@ -48,13 +47,7 @@
 </script>
 
 <div class="tight-stack">
-  <AccessField
-    label={words.attendees}
-    {levels}
-    {isComposed}
-    testid="attendee-access"
-    bind:value={() => pending ?? access, choose}
-  />
+  <AccessField label={words.attendees} {levels} testid="attendee-access" bind:value={() => pending ?? access, choose} />
   <small class="quiet">
     {words.attendeesHint}
     <strong role="status" data-testid="attendee-access-saved">{isSaved ? words.saved : ''}</strong>

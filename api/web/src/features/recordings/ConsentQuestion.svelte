@@ -23,8 +23,10 @@
           : words.question.later,
   );
 
+  $effect(() => (recordings.asks ? recordings.readNotice() : undefined));
+
   async function answer(agrees: boolean): Promise<void> {
-    if (await requests.run(recordings.answer(agrees)))
+    if (await requests.run(recordings.answer(agrees, recordings.processing)))
       notices.show({
         key: 'recording',
         title: words.you[agrees ? 'agreed' : 'declined'],
@@ -37,6 +39,7 @@
   {#if recordings.asks}
     <ConsentBanner
       {question}
+      note={recordings.processing && words.processing[recordings.processing]}
       hint={words.sharing}
       words={words.question}
       icon="record"

@@ -14,15 +14,23 @@
     recording: RecordingDetails;
     /** Fetches the recording again, because its links expire after five minutes. */
     renew: () => Promise<RecordingDetails>;
+    /** Whether this page has asked for the composite video. */
+    hasAsked: boolean;
+    /** Whether it is being made, and this page follows the progress. */
+    followsComposite: boolean;
+    /** Asks for the composite video. Servers make those first, and some make no others. */
+    onask: () => Promise<unknown>;
     /** Creates the composite video; for hosts. */
     oncompose: () => Promise<void>;
   }
 
-  let { recording, renew, oncompose }: Props = $props();
+  let { recording, renew, hasAsked, followsComposite, onask, oncompose }: Props = $props();
 
   const words = recordingsText.files;
   const requests = new Requests();
   const { composition } = $derived(recording);
+  const hasComposite = $derived(recording.files.some(({ name }) => name === COMPOSITE));
+  const isNeverMade = $derived(composition.status === 'none' && hasAsked);
 
   function titleOf({ name, whiteboard_name: whiteboard }: RecordedFile): string {
     const [kind = '', extension = ''] = name.split('.');
@@ -33,6 +41,7 @@
     words.track(person ?? recordingsText.player.unknown, words.sources[source]);
 
   async function save(name: string): Promise<void> {
+    if (name === COMPOSITE && !hasComposite) await onask();
     const { files, tracks } = await renew();
     const file = [...files, ...tracks].find((one) => one.name === name);
     if (file !== undefined) saveFrom(localUrl(file.url), name);
@@ -55,7 +64,7 @@
   </li>
 {/snippet}
 
-{#if composition.status === 'waiting' || composition.status === 'composing'}
+{#if followsComposite}
   <p role="status" data-testid="composition">
     {composition.status === 'waiting'
       ? withDetails(words.waiting, composition.problem ?? '')
@@ -63,15 +72,21 @@
   </p>
 {:else if composition.status === 'failed'}
   <p data-testid="composition">{withDetails(words.composeFailed, composition.problem ?? '')}</p>
+{:else if isNeverMade}
+  <p role="status" data-testid="composition">{words.noComposite}</p>
 {/if}
-{#if recording.can_change && (composition.status === 'failed' || composition.status === 'none')}
+{#if recording.can_change && (composition.status === 'failed' || isNeverMade)}
   <button type="button" class="button plain small" data-testid="compose" onclick={() => void requests.run(oncompose())}>
     {composition.status === 'none' ? words.compose : words.composeAgain}
   </button>
 {/if}
 <ul data-testid="files">
-  {#each recording.files as one (one.name)}
-    {@render file(one.name, one.name === COMPOSITE ? words.withFormat(words.composite, 'mp4') : titleOf(one))}
+  {#if hasComposite || composition.status !== 'failed'}{@render file(
+      COMPOSITE,
+      words.withFormat(words.composite, 'mp4'),
+    )}{/if}
+  {#each recording.files.filter(({ name }) => name !== COMPOSITE) as one (one.name)}
+    {@render file(one.name, titleOf(one))}
   {/each}
 </ul>
 {#if recording.tracks.length > 0}

@@ -1,6 +1,6 @@
 <script lang="ts">
   // Tells users before they join that the meeting is recorded, and asks for their consent.
-  import type { Api, RecordingNotice } from '@plenary/client';
+  import type { Api, ExternalProcessing, RecordingNotice } from '@plenary/client';
   import { onMount } from 'svelte';
 
   import { loadConsent, saveConsent } from '../../storage/prefs';
@@ -27,10 +27,20 @@
   const id = meeting;
   let notice = $state.raw<RecordingNotice | undefined>();
   let choice = $state(loadConsent(id));
+  /** The processing whose sentence was on screen when the user chose. */
+  let chosenWith = $state<ExternalProcessing | undefined>();
+  const processing = $derived(notice?.externalProcessing);
   const title = $derived(notice?.isActive ? words.active : notice?.liveCaptions ? words.captions : words.later);
 
-  // If the user makes no choice here, they are asked for consent in the meeting.
-  $effect(() => recordings?.prepareAnswer(asks && notice?.consentNeeded === true ? choice : undefined));
+  // If nothing is sent, the server keeps an earlier answer, or the user is asked for consent in the meeting.
+  $effect(() => {
+    // A preselected answer must neither give consent to processing nor withdraw it.
+    const counts = asks && notice?.consentNeeded === true && (choice === false || chosenWith === processing);
+    recordings?.prepareAnswer(counts ? choice : undefined, processing);
+  });
+  $effect(() => {
+    if (recordings) recordings.processing = processing;
+  });
 
   onMount(() => {
     const look = async (): Promise<void> => {
@@ -43,7 +53,7 @@
   });
 
   function choose(agrees: boolean): void {
-    choice = agrees;
+    [choice, chosenWith] = [agrees, processing];
     saveConsent(id, agrees);
   }
 </script>
@@ -53,6 +63,9 @@
     <p data-testid="recording-notice">{title}</p>
   {:else if notice?.consentNeeded}
     <ConsentChoice question={title} {words} {choice} name="prejoin" testid="recording-notice" onchoose={choose}>
+      {#if processing}
+        <p class="panel-hint" data-testid="processing-notice">{recordingText.processing[processing]}</p>
+      {/if}
       <p class="panel-hint" data-testid="sharing-notice">{recordingText.sharing}</p>
       <p class="panel-hint">{words.hint}</p>
     </ConsentChoice>

@@ -1,6 +1,7 @@
 <script lang="ts">
   // The recording dialog: status and the user's consent, plus the recording controls for hosts.
   import { canModerate } from '@plenary/client';
+  import { onMount } from 'svelte';
 
   import { withDetails } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
@@ -26,13 +27,16 @@
   const requests = new Requests();
   /** A page with a secret encrypts in any meeting, so a recording would hold only ciphertext. */
   const encryption = useEncryption();
-  const { client, current } = $derived(recordings);
+  const { client, current, processing } = $derived(recordings);
   const isHost = $derived(canModerate(roster.self));
   const isPaused = $derived(current?.status === 'paused');
   const headline = $derived(
     current === undefined ? words.none : isPaused ? words.paused : words.since(new Date(current.started_at)),
   );
+  const notice = $derived([processing && recordingText.processing[processing], recordingText.sharing].join(' ').trim());
   let isErased = $state(false);
+
+  onMount(() => recordings.readNotice());
 
   /** Runs a request and, on success, closes the dialog so that it doesn't hide the notice about the change. */
   async function control(request: Promise<void>): Promise<void> {
@@ -91,7 +95,7 @@
     {:else if isHost && !permissions.mayRecord}
       <p class="quiet">{words.notAllowed}</p>
     {:else if isHost}
-      <p class="quiet">{words.startHint} {recordingText.sharing}</p>
+      <p class="quiet">{words.startHint} {notice}</p>
       <!-- svelte-ignore a11y_autofocus -->
       <div class="buttons control-row">
         <button
@@ -99,7 +103,7 @@
           class="button small"
           autofocus
           data-testid="start-recording"
-          onclick={() => void control(recordings.start())}
+          onclick={() => void control(recordings.start(processing))}
         >
           <Icon name="record" size={18} />{words.start}
         </button>
@@ -117,7 +121,7 @@
             name="own-consent"
             checked={recordings.consent === 'agreed'}
             data-testid="record-me"
-            onchange={() => void requests.run(recordings.answer(true))}
+            onclick={() => void requests.run(recordings.answer(true, processing))}
           />{words.agree}
         </label>
         <label class="control-label">
@@ -130,7 +134,7 @@
             onchange={() => void requests.run(recordings.answer(false))}
           />{words.decline}
         </label>
-        <p class="quiet">{recordingText.sharing}</p>
+        <p class="quiet">{notice}</p>
       </fieldset>
       {#if recordings.wasRecorded}
         {#if isErased}

@@ -6,11 +6,14 @@
   import Empty from '../../portal/Empty.svelte';
   import Loading from '../../portal/Loading.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
+  import { Query } from '../../portal/query.svelte';
+  import SearchField from '../../portal/SearchField.svelte';
   import { linkTo } from '../../rest/link';
   import { date } from '../../text/time';
   import { recordingsText as words, sharesText } from './en-portal';
   import { nameOf } from './name';
   import { timecode } from './player/timecode';
+  import SearchResults from './SearchResults.svelte';
   import ShareButton from './ShareButton.svelte';
   import Thumbnail from './Thumbnail.svelte';
 
@@ -30,10 +33,12 @@
   const recordings = $derived(new StoredRecordings(api, meeting));
   const page = $derived(linkTo(location.origin, meeting));
   let list = $state.raw<StoredRecording[] | undefined>();
+  const query = new Query();
+  const searched = $derived(query.get('q'));
   const isChanging = $derived(list?.some(({ status }) => status !== 'ready' && status !== 'failed') === true);
 
   const look = async (): Promise<void> => {
-    list = (await load(() => recordings.list(), list === undefined)).reverse();
+    list = (await load(() => recordings.list({ compose: false }), list === undefined)).reverse();
   };
   onMount(() => void look().catch(() => undefined));
   $effect(() => {
@@ -63,14 +68,18 @@
   <Loading />
 {:else if list.length === 0}
   <Empty icon="record" title={sharesText.noRecordings} hint={words.none} />
+{:else}
+  <SearchField label={words.search.label} value={searched} onsearch={(q) => query.set({ q })} />
+  <SearchResults {recordings} {searched} />
 {/if}
 <ul class="bare-list small-stack" data-testid="recordings">
-  {#each list ?? [] as one (one.id)}
+  {#each searched === '' ? (list ?? []) : [] as one (one.id)}
     <li class="outlined wrap-row">
       <a href="{page}/recordings/{one.id}" data-testid="recording" data-status={one.status}>
         <Thumbnail {api} {meeting} recording={one} />
-        <span>{nameOf(one)}</span>
+        <span><bdi>{one.title ?? nameOf(one)}</bdi></span>
         <small class="quiet">
+          {#if one.title}{nameOf(one)} ·{/if}
           {detailsOf(one)}{#if one.delete_at}<br />{words.deletedOn(date(one.delete_at))}{/if}
         </small>
       </a>

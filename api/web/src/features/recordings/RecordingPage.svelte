@@ -1,31 +1,30 @@
 <script lang="ts">
-  // A recording's page: player, transcript, chapters, downloads and, for hosts, retention.
-  import { type Api, type RecordingDetails, StoredRecordings, type TranscriptLine } from '@plenary/client';
-  import { onMount } from 'svelte';
+  // A recording's page: player, search, transcript, chapters, summary, downloads and, for hosts, editing and retention.
+  import { type Api, StoredRecordings } from '@plenary/client';
+  import { onMount, untrack } from 'svelte';
 
+  import CopyButton from '../../portal/CopyButton.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import { withDetails } from '../../rest/errors';
   import { isShareId, linkTo, localUrl } from '../../rest/link';
   import { brand } from '../../ui/brand/brand.svelte';
+  import Icon from '../../ui/Icon.svelte';
+  import { keepFocus } from '../../ui/keep-focus';
   import Section from '../../ui/Section.svelte';
-  import { captionsText } from '../captions/en';
-  import Transcript from '../captions/Transcript.svelte';
-  import type { TranscriptRow } from '../captions/transcript-row';
-  import { peopleText } from '../participants/en';
-  import { getsVideo, hasVideo, isPlayable } from './access';
+  import Contents from './Contents.svelte';
   import Downloads from './Downloads.svelte';
+  import Editor from './Editor.svelte';
   import { recordingText } from './en';
   import { recordingsText as words, sharesText } from './en-portal';
   import { nameOf } from './name';
-  import Chapters from './player/Chapters.svelte';
-  import { DistinctPeople } from './player/distinct-people';
+  import { OpenRecording } from './open-recording.svelte';
+  import { chaptersOf } from './player/chapters';
   import { linesAt } from './player/lines-at';
-  import { chaptersOf, COMPOSITE } from './player/media';
-  import { Playback } from './player/playback.svelte';
   import Player from './player/Player.svelte';
-  import { timecode } from './player/timecode';
+  import { linkToMoment, savePosition, shareFragment } from './player/resume';
   import Retention from './Retention.svelte';
   import ShareButton from './ShareButton.svelte';
+  import Summary from './Summary.svelte';
   import { loadThumbnail } from './thumbnail';
 
   interface Props {
@@ -39,105 +38,79 @@
 
   let { api, meeting, id, hasList, load }: Props = $props();
 
-  /** The polling intervals for the recording's status and the composite's progress. */
-  const [SOON_MS, LATER_MS] = [1000, 5000];
-  const TABS = ['transcript', 'chapters'] as const;
-
-  const recordings = $derived(new StoredRecordings(api, meeting));
-  const page = $derived(linkTo(location.origin, meeting));
-  const people = new DistinctPeople(peopleText.numbered);
-  let recording = $state.raw<RecordingDetails | undefined>();
-  let lines = $state.raw<readonly TranscriptLine[]>([]);
-  let playback = $state.raw<Playback | undefined>();
-  let chosenTab = $state<(typeof TABS)[number] | undefined>();
+  // These props never change during the life of a page.
+  // svelte-ignore state_referenced_locally
+  const [recordings, page] = [new StoredRecordings(api, meeting), linkTo(location.origin, meeting)];
+  // svelte-ignore state_referenced_locally
+  const open = new OpenRecording(recordings, id, load);
+  const { recording, playback, lines, summary, interval } = $derived(open);
   let poster = $state<string | undefined>();
+  let isEditing = $state(false);
+  let playArea: HTMLElement | undefined = $state();
 
-  // The files tell before the transcript has loaded, but those who may only play have none.
-  const hasTranscript = $derived(lines.length > 0 || recording?.files.some(({ name }) => name === 'transcript.json'));
-  const tab = $derived(chosenTab ?? (hasTranscript ? 'transcript' : 'chapters'));
-  const isComposed = $derived(recording !== undefined && hasVideo(recording));
-  $effect(() => {
-    poster = undefined;
-    return isComposed ? loadThumbnail(recordings, id, (url) => (poster = url)) : undefined;
-  });
-
-  const chapters = $derived(recording === undefined ? [] : chaptersOf(recording));
-  const position = $derived(playback?.position ?? 0);
-  const spoken = $derived(linesAt(lines, position));
-  const rows = $derived(
-    lines.map((line): TranscriptRow => ({
-      key: line.id,
-      name: line.participant_name || captionsText.unknownSpeaker,
-      text: line.text,
-      time: timecode(line.start_ms),
-    })),
-  );
-  /** The current or most recent line. */
-  const current = $derived(lines.findLast(({ start_ms: begin }) => begin <= position)?.id);
-  /** The composite became ready while the player was using the individual tracks. */
-  const hasNewVideo = $derived(
-    playback !== undefined &&
-      recording?.access === undefined &&
-      playback.chosen !== COMPOSITE &&
-      !playback.failed.includes(COMPOSITE) &&
-      recording?.composition.status === 'ready',
-  );
+  const title = $derived(recording?.title ?? recording?.meeting_name ?? words.title);
   const description = $derived(
-    [recording && nameOf(recording), recording?.by_share && sharesText.sharedWithYou].filter(Boolean).join(' · '),
+    [
+      recording?.title && recording.meeting_name,
+      recording && nameOf(recording),
+      recording?.by_share && sharesText.sharedWithYou,
+    ]
+      .filter(Boolean)
+      .join(' · '),
   );
-
-  async function look(): Promise<RecordingDetails> {
-    const now = people.nameDetails(await load(() => recordings.read(id), recording === undefined));
-    // People who don't depend on the share get the meeting's own page, where everything else works too.
-    if (isShareId(meeting) && !now.by_share) location.replace(localUrl(now.page_url));
-    const isNew = playback === undefined || now.missing !== recording?.missing;
-    recording = now;
-    if (!isPlayable(now)) return now;
-    // Playback doesn't wait for the transcript.
-    if (isNew)
-      void load(() => recordings.transcript(id), false).then(
-        (said) => (lines = people.nameLines(said)),
-        () => undefined,
-      );
-    if (playback === undefined) playback = new Playback(now, look);
-    else playback.replace(now);
-    return now;
-  }
-
-  const lookAgain = (): void => void look().catch(() => undefined);
-  onMount(lookAgain);
-
-  const interval = $derived.by(() => {
-    if (recording === undefined || recording.status === 'failed') return undefined;
-    if (recording.status !== 'ready') return SOON_MS;
-    return recording.missing === 'unavailable' || ['waiting', 'composing'].includes(recording.composition.status)
-      ? LATER_MS
-      : undefined;
+  const chapters = $derived(playback === undefined ? [] : chaptersOf(playback.recording, playback.layout));
+  const version = $derived(playback?.layout.version);
+  const second = $derived(
+    playback === undefined || playback.isUntouched ? undefined : Math.floor(playback.position / 1000),
+  );
+  const hasEnded = $derived(playback?.hasEnded);
+  /** What a copied link ends with. An instructor's link from a platform gives every track, so it is never passed on. */
+  const fragment = $derived.by(() => {
+    if (!recording?.by_share || shareFragment() === '') return '';
+    return isShareId(meeting) || recording.access !== undefined ? shareFragment() : undefined;
   });
+
+  const lookAgain = (): void => void open.look().catch(() => undefined);
+  onMount(lookAgain);
   $effect(() => {
     if (interval === undefined) return;
     const timer = setInterval(lookAgain, interval);
     return () => clearInterval(timer);
   });
+  $effect(() => {
+    // People who don't depend on the share get the meeting's own page, where everything else works too.
+    if (isShareId(meeting) && recording?.by_share === false)
+      location.replace(localUrl(recording.page_url) + location.search);
+  });
+  $effect(() => {
+    poster = undefined;
+    return version === undefined ? undefined : loadThumbnail(recordings, id, (url) => (poster = url));
+  });
+  $effect(() => {
+    if (playback?.lacksCodec) untrack(() => void open.askForComposite().catch(() => undefined));
+  });
+  $effect(() => {
+    if (second !== undefined) savePosition(id, hasEnded ? undefined : untrack(() => playback?.position));
+  });
 
   function playFrom(at: number): void {
     playback?.seek(at);
     playback?.play();
-  }
-
-  function selectLine({ key }: TranscriptRow): void {
-    playFrom(lines.find((line) => line.id === key)?.start_ms ?? 0);
+    // On a phone, the lists are below the player.
+    playArea?.firstElementChild?.scrollIntoView({ block: 'nearest' });
   }
 
   async function compose(): Promise<void> {
     await recordings.compose(id);
-    await look();
+    await open.look();
   }
 </script>
 
-<svelte:head><title>{brand.title(recording?.meeting_name ?? words.title)}</title></svelte:head>
+{#snippet tryAgain()}<button type="button" onclick={() => playback?.retry()}>{words.tryAgain}</button>{/snippet}
 
-<PageHeader title={recording?.meeting_name ?? words.title} {description}>
+<svelte:head><title>{brand.title(title)}</title></svelte:head>
+
+<PageHeader {title} {description}>
   {#if recording}<ShareButton {api} {meeting} {recording} canChange={recording.can_change} />{/if}
   {#if recording?.by_share === false}
     <a class="button plain small" href="{page}/recap?at={encodeURIComponent(recording.started_at)}" data-testid="recap">
@@ -146,73 +119,86 @@
   {/if}
   {#if hasList}<a class="button plain small" href="{page}/recordings" data-testid="all-recordings">{words.all}</a>{/if}
 </PageHeader>
-<div class="page">
-  {#if recording === undefined}
-    <p role="status">{words.loading}</p>
-  {:else if recording.status !== 'ready'}
+<div class="page" {@attach keepFocus}>
+  {#if open.isGone}
+    <div role="status" data-testid="gone">
+      <h2>{sharesText.unavailable}</h2>
+      <p>{sharesText.unavailableHint}</p>
+    </div>
+  {:else if recording !== undefined && recording.status !== 'ready'}
     <p role="status" data-testid="not-ready">
       {withDetails(words.notReady[recording.status], recording.problem ?? '')}
     </p>
-  {:else if !isPlayable(recording)}
-    <p role="status" data-testid="not-ready">
-      {getsVideo(recording) ? words.files.composing(recording.composition.percent) : sharesText.noVideo}
-    </p>
-  {:else if playback}
-    <div class="play">
-      <Player {playback} {chapters} lines={spoken} {poster} />
+  {:else if recording === undefined || playback === undefined}
+    <p role="status">{words.loading}</p>
+  {:else}
+    <div class="play small-stack one-column" bind:this={playArea}>
+      <Player {playback} {chapters} lines={linesAt(lines ?? [], playback.position)} {poster} />
       {#if recording.missing}
         <div class="banner" role="status" data-testid="missing">
           <p>{words.missing[recording.missing]}</p>
         </div>
       {/if}
-      {#if hasNewVideo}
-        <div class="banner" role="status" data-testid="composed">
-          <p>{words.files.composed}</p>
-          <button
-            type="button"
-            class="primary"
-            data-testid="play-composite"
-            onclick={() => playback?.choose(COMPOSITE)}
-          >
-            {words.files.playComposed}
-          </button>
+      {#if playback.lacksCodec && playback.clock?.kind !== 'composite' && playback.chosen === undefined && open.hasAsked}
+        <div class="banner" role="status" data-testid="lacks-codec">
+          <p>{open.isComposing ? words.player.awaitsComposite : words.player.lacksCodec}</p>
+          {@render tryAgain()}
         </div>
       {/if}
-      {#if playback.failed.length > 0}
+      {#if playback.hasFailed}
         <div class="banner" role="status" data-testid="failed">
           <p>{words.player.failed}</p>
-          <button type="button" onclick={() => playback?.retry()}>{words.tryAgain}</button>
+          {@render tryAgain()}
         </div>
       {/if}
+      <div class="control-row">
+        {#if fragment !== undefined}
+          <CopyButton
+            value={linkToMoment(playback.position, fragment)}
+            label={words.player.copyMoment}
+            testid="copy-moment"
+          />
+        {/if}
+        {#if recording.can_change}
+          <button
+            type="button"
+            class="button plain small"
+            aria-expanded={isEditing}
+            data-testid="edit-recording"
+            onclick={() => (isEditing = !isEditing)}
+          >
+            <Icon name="edit" size={18} />{words.edit.title}
+          </button>
+        {/if}
+      </div>
+      {#if isEditing}<Editor {open} {playback} onplay={playFrom} />{/if}
     </div>
     <aside class="outlined flex-column" aria-label={words.transcript.title}>
-      <h2 class="visually-hidden">{words[tab].title}</h2>
-      <div class="tabs">
-        {#each TABS as one (one)}
-          <button type="button" aria-pressed={tab === one} data-testid="show-{one}" onclick={() => (chosenTab = one)}>
-            {words[one].title}
-          </button>
-        {/each}
-      </div>
-      {#if tab === 'transcript'}
-        <Transcript {rows} {current} empty={words.transcript.none} onselect={selectLine} />
-      {:else}
-        <div class="chapters"><Chapters {chapters} {position} onselect={playFrom} /></div>
-      {/if}
+      <Contents {open} {playback} {chapters} fragment={fragment ?? ''} onplay={playFrom} />
     </aside>
+    {#if summary && (summary.summary || summary.progress || summary.can_create)}
+      <Summary {open} {playback} loaded={summary} onplay={playFrom} />
+    {/if}
     {#if recording.access !== 'play'}
       <div class="more outlined">
         <h2 class="visually-hidden">{words.details}</h2>
         {#if recording.problem}<p class="problem">{withDetails(recordingText.problem, recording.problem)}</p>{/if}
         <Section title={words.files.title} testid="downloads">
-          <Downloads {recording} renew={look} oncompose={compose} />
+          <Downloads
+            {recording}
+            renew={() => open.look()}
+            hasAsked={open.hasAsked}
+            followsComposite={open.followsComposite}
+            onask={() => open.askForComposite()}
+            oncompose={compose}
+          />
         </Section>
         {#if recording.can_change}
           <Section title={words.manage.title} testid="retention" open={false}>
             <Retention
               {recording}
               {recordings}
-              onchange={async () => void (await look())}
+              onchange={async () => void (await open.look())}
               ondelete={() => location.assign(`${page}/recordings`)}
             />
           </Section>
@@ -230,11 +216,7 @@
   }
 
   .play {
-    min-width: 0;
-  }
-
-  .banner {
-    margin-top: 0.7rem;
+    align-content: start;
   }
 
   aside {
@@ -243,34 +225,6 @@
     height: 0;
     min-height: 100%;
     overflow: hidden;
-  }
-
-  .tabs {
-    display: flex;
-    border-bottom: 1px solid var(--line);
-  }
-
-  .tabs button {
-    flex: 1;
-    min-height: 44px;
-    border: 0;
-    border-bottom: 3px solid transparent;
-    background: none;
-    font-weight: 600;
-  }
-
-  .tabs button[aria-pressed='true'] {
-    border-bottom-color: var(--accent);
-  }
-
-  .tabs button:focus-visible {
-    outline-offset: -3px;
-  }
-
-  .chapters {
-    flex: 1;
-    min-height: 0;
-    overflow: auto;
   }
 
   .more {

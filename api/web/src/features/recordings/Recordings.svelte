@@ -103,7 +103,7 @@
             class="button"
             href="{ROOT}login"
             data-testid="sign-in"
-            onclick={() => saveReturnPath(location.pathname + location.hash)}
+            onclick={() => saveReturnPath(location.pathname + location.search + location.hash)}
           >
             {text.landing.signIn}
           </a>

@@ -10,7 +10,7 @@
 
   import Dialog from '../../ui/Dialog.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { exceeds, getsVideo } from './access';
+  import { exceeds } from './access';
   import AttendeeAccess from './AttendeeAccess.svelte';
   import { sharesText as words } from './en-portal';
   import ShareForm from './ShareForm.svelte';
@@ -18,7 +18,7 @@
   interface Props {
     api: Api;
     meeting: string;
-    recording: Pick<StoredRecording, 'id' | 'status' | 'composition' | 'can_share' | 'share' | 'attendee_access'>;
+    recording: Pick<StoredRecording, 'id' | 'status' | 'can_share' | 'share' | 'attendee_access'>;
     /** A recording that is too old for a share can still be withheld from its attendees. */
     canChange?: boolean;
   }
@@ -32,8 +32,6 @@
   const share = $derived(changed === undefined ? recording.share : changed);
   const access = $derived(changedAccess ?? recording.attendee_access ?? 'tracks');
   const recordings = $derived(new StoredRecordings(api, meeting));
-  // The composite is queued only when the recording becomes ready.
-  const isComposed = $derived(recording.status !== 'ready' || getsVideo(recording));
 </script>
 
 {#if (recording.can_share || canChange) && recording.status !== 'failed'}
@@ -50,13 +48,7 @@
   {#if isOpen}
     <Dialog title={words.title} name="share" onclose={() => (isOpen = false)}>
       <div class="stack">
-        <AttendeeAccess
-          {recordings}
-          id={recording.id}
-          {access}
-          {isComposed}
-          onchange={(now) => (changedAccess = now)}
-        />
+        <AttendeeAccess {recordings} id={recording.id} {access} onchange={(now) => (changedAccess = now)} />
         {#if exceeds(share, access)}<p role="status" data-testid="share-exceeds">{words.exceeds}</p>{/if}
         {#if recording.can_share}
           <ShareForm
@@ -64,7 +56,6 @@
             id={recording.id}
             {share}
             suggested={access === 'hosts' ? 'play' : access}
-            {isComposed}
             onchange={(now) => (changed = now)}
           />
         {:else}

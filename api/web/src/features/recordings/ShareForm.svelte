@@ -18,11 +18,10 @@
     share: RecordingShare | null;
     /** The access that a new share starts with. */
     suggested: ShareAccess;
-    isComposed: boolean;
     onchange: (share: RecordingShare | null) => void;
   }
 
-  let { recordings, id, share, suggested, isComposed, onchange }: Props = $props();
+  let { recordings, id, share, suggested, onchange }: Props = $props();
 
   const AUDIENCES: ShareAudience[] = ['invitees', 'organisation', 'anyone'];
   const DAYS = [1, 7, 30, 90, 365];
@@ -93,7 +92,6 @@
       <AccessField
         label={words.audienceAccess}
         levels={SHARE_LEVELS}
-        {isComposed}
         testid="share-access"
         bind:value={() => access, (level) => (chosen = level)}
       />

@@ -4,6 +4,7 @@
 
   import Icon from '../../ui/Icon.svelte';
   import { loadThumbnail } from './thumbnail';
+  import { whenSeen } from './when-seen';
 
   let { api, meeting, recording }: { api: Api; meeting: string; recording: Pick<StoredRecording, 'id' | 'status'> } =
     $props();
@@ -12,15 +13,7 @@
   let url = $state<string | undefined>();
   let wasSeen = $state(false);
 
-  /** Each thumbnail can make a node open an archived meeting, so long lists load only what people see. */
-  function watch(element: Element): () => void {
-    const observer = new IntersectionObserver((entries) => {
-      wasSeen ||= entries.some(({ isIntersecting }) => isIntersecting);
-    });
-    observer.observe(element);
-    return () => observer.disconnect();
-  }
-
+  // Each thumbnail can make a node open an archived meeting, so long lists load only what people see.
   $effect(() => {
     url = undefined;
     if (!wasSeen || status !== 'ready') return;
@@ -28,7 +21,7 @@
   });
 </script>
 
-<span class="centred" class:ready={status === 'ready'} {@attach watch}>
+<span class="centred" class:ready={status === 'ready'} {@attach whenSeen(() => (wasSeen = true))}>
   {#if url === undefined}
     <Icon name={status === 'ready' ? 'play' : status === 'failed' ? 'warning' : 'clock'} size={20} />
   {:else}

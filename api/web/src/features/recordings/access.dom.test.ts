@@ -1,5 +1,5 @@
 import type { OwnPolicy, RecordingDetails } from '@plenary/client';
-import { render, screen, waitFor } from '@testing-library/svelte/pure';
+import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
 import * as context from '../../portal/context';
@@ -7,42 +7,14 @@ import type { IdleSession } from '../../portal/idle.svelte';
 import { click, fill, isGone, shows, showsAlert, textsOf, valueOf } from '../../testing/page';
 import { ownPolicy } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
-import RecordingPage from './RecordingPage.svelte';
 import ShareButton from './ShareButton.svelte';
 
 const PATH = '/api/meeting/m1/recordings/r1';
-const SPAN = { start_ms: 0, end_ms: 6000 };
-const RECORDING = {
-  ...SPAN,
-  id: 'r1',
-  status: 'ready',
-  meeting_name: 'Biology',
-  started_at: '2030-03-25T09:00:00Z',
-  room_name: null,
-  missing: null,
-  composition: { status: 'ready', percent: 100, problem: null },
-  can_share: false,
-  can_change: false,
-  by_share: false,
-  share: null,
-  gaps: [],
-  tracks: [],
-  speakers: [],
-  screens: [],
-  whiteboards: [],
-  files: [{ name: 'recording.mp4', whiteboard_name: null, media_type: 'video/mp4', active: [SPAN], url: '/video' }],
-} as Partial<RecordingDetails> as RecordingDetails;
+const RECORDING = { id: 'r1', status: 'ready', can_share: false, share: null } as RecordingDetails;
 
 async function openDialog(changes: Partial<RecordingDetails>): Promise<void> {
   render(ShareButton, { api: signedIn().api, meeting: 'm1', recording: { ...RECORDING, can_share: true, ...changes } });
   await click('share-recording');
-}
-
-function openPage(changes: Partial<RecordingDetails>, lines: object[] = []): void {
-  server.respond(`GET ${PATH}`, { ...RECORDING, ...changes });
-  server.respond(`GET ${PATH}/transcript`, { lines });
-  server.respond(`GET ${PATH}/thumbnail`, {});
-  render(RecordingPage, { api: signedIn().api, meeting: 'm1', id: 'r1', hasList: true, load: (request) => request() });
 }
 
 function setPolicy(changes: Partial<OwnPolicy>): void {
@@ -104,30 +76,4 @@ it("keeps the access chosen for a new link when the attendees' access changes", 
   await server.received(`PUT ${PATH}/access`);
   await shows('attendee-access-saved', 'Saved');
   expect(await valueOf('share-access')).toBe('play');
-});
-
-it('warns a host that people cannot play a recording without its combined video', async () => {
-  await openDialog({ attendee_access: 'play', composition: { status: 'failed', percent: 0, problem: '' } });
-  expect(screen.getByRole('dialog').textContent).toContain('it has no combined video');
-});
-
-it('offers no downloads to those who may only play, and no empty transcript', async () => {
-  openPage({ access: 'play' });
-  await screen.findByTestId('poster');
-  expect([textsOf('downloads'), screen.getByTestId('show-chapters').getAttribute('aria-pressed')]).toEqual([
-    [],
-    'true',
-  ]);
-});
-
-it('opens on the transcript if there is one, and lists no tracks for those who only get the video', async () => {
-  openPage({ access: 'download' }, [{ ...SPAN, id: 'l1', participant_id: null, participant_name: '', text: 'Cells' }]);
-  await waitFor(() => expect(screen.getByTestId('show-transcript').getAttribute('aria-pressed')).toBe('true'));
-  expect([textsOf('download'), textsOf('tracks')]).toEqual([['Combined video (MP4)'], []]);
-});
-
-it('waits for the combined video when there are no tracks to play', async () => {
-  openPage({ access: 'play', files: [], composition: { status: 'composing', percent: 40, problem: null } });
-  await shows('not-ready', '40%');
-  expect(textsOf('player')).toEqual([]);
 });

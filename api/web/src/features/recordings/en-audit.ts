@@ -1,5 +1,5 @@
 // English labels for the audit trail.
-export const groups = { 'recording.': 'Recordings' };
+export const groups = { 'recording.': 'Recordings', 'summary.': 'Summaries' };
 export const actions = {
   'recording.start': 'Started a recording',
   'recording.pause': 'Paused a recording',
@@ -8,6 +8,8 @@ export const actions = {
   'recording.agree': 'Agreed to be recorded',
   'recording.decline': 'Declined to be recorded',
   'recording.update': "Changed a recording's settings",
+  'recording.cut': "Changed a recording's cuts",
+  'recording.purge': 'Deleted parts of a recording for good',
   'recording.share_with_invitees': 'Shared a recording with the invitees',
   'recording.share_with_organisation': 'Shared a recording with the organisation',
   'recording.share_with_anyone': 'Shared a recording with anyone who has the link',
@@ -20,4 +22,8 @@ export const actions = {
   'recording.release': "Ended a recording's protection",
   'recording.erase': 'Removed a participant from recordings',
   'recording.delete': 'Deleted a recording',
+  'recording.transcribe': 'Asked for a transcript of a recording',
+  'summary.request': 'Asked for a summary of a recording',
+  'summary.update': "Changed a recording's summary, or who sees it",
+  'summary.delete': "Deleted a recording's summary",
 };

@@ -34,6 +34,12 @@ export const recordingText = translated('recording', {
   /** Shown wherever people are asked for consent. */
   sharing:
     'The recording has your voice, video and what you draw on a shown whiteboard. Hosts can share it with invitees, their organisation or anyone with a link.',
+  /** Also shown there, if the server sends speech or its text to other servers. */
+  processing: {
+    text: 'What you say is sent as text, with your name, to a server that the operator has chosen, for a summary.',
+    speech:
+      'Your recorded voice is sent to a server that the operator has chosen, for a transcript. The text may also be sent to such a server, with your name, for a summary.',
+  },
   changeLater: 'You can change this at the top of the page, under “Recording”.',
 
   question: {

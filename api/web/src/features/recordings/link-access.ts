@@ -12,7 +12,7 @@ export async function firstWithAccess<A extends Api>(
 ): Promise<A> {
   if (apis.length === 1) return apis[0];
   for (const api of apis) {
-    const list = await new StoredRecordings(api, meeting).list().catch(() => []);
+    const list = await new StoredRecordings(api, meeting).list({ compose: false }).catch(() => []);
     if (list.some(({ id }) => recording === undefined || id === recording)) return api;
   }
   return apis[0];

@@ -1,5 +1,12 @@
 // The reactive state of recordings in a call: status, consent and problems.
-import { Recordings, type ConsentList, type ConsentName, type Meeting, type RecordingInfo } from '@plenary/client';
+import {
+  Recordings,
+  type ConsentList,
+  type ConsentName,
+  type ExternalProcessing,
+  type Meeting,
+  type RecordingInfo,
+} from '@plenary/client';
 
 import { openTab } from '../../rest/join-link';
 import type { Notices } from '../../ui/notices.svelte';
@@ -7,6 +14,7 @@ import { recordingText } from './en';
 import { problemOf, recordingChange } from './recording-changes';
 
 const PROBLEM = 'recording-problem';
+const NOTICE_AGAIN_MS = 3000;
 
 export class RecordingState {
   readonly client: Recordings;
@@ -24,6 +32,8 @@ export class RecordingState {
   isAskedAgain = $state(false);
   /** A learning platform expects one recording per meeting, so a stop in the main room only pauses it. */
   endsWithMeeting = $state(false);
+  /** What the server sends to other servers, as far as this page knows. */
+  processing = $state<ExternalProcessing | undefined>();
   /** The server needs the user's answer to the consent request. */
   #isNeeded = $state(false);
   /** The answer is being sent. */
@@ -31,7 +41,7 @@ export class RecordingState {
   /** Whether to ask the user. */
   readonly asks = $derived(!this.#isAnswering && (this.#isNeeded || this.isAskedAgain));
   /** The answer given before joining. */
-  #prepared: boolean | undefined;
+  #prepared: Parameters<RecordingState['answer']> | undefined;
   /** The recordings that ran while the user was present. */
   #seen: readonly string[] = [];
 
@@ -49,7 +59,7 @@ export class RecordingState {
       const prepared = this.#prepared;
       this.#prepared = undefined;
       // If sending fails, the server still needs an answer, so the page asks the user.
-      if (prepared !== undefined) this.answer(prepared).catch(() => undefined);
+      if (prepared !== undefined) this.answer(...prepared).catch(() => undefined);
     });
     meeting.on('ended', () => (this.current = undefined));
   }
@@ -66,14 +76,30 @@ export class RecordingState {
   }
 
   /** Sets the answer to send after joining. */
-  prepareAnswer(agrees: boolean | undefined): void {
-    this.#prepared = agrees;
+  prepareAnswer(agrees: boolean | undefined, shown?: ExternalProcessing): void {
+    this.#prepared = agrees === undefined ? undefined : [agrees, shown];
   }
 
-  async answer(agrees: boolean): Promise<void> {
+  /** Updates `processing`, trying until the returned function is called. Meanwhile, an answer covers what was known. */
+  readNotice(): () => void {
+    const read = (): void =>
+      void this.client.notice().then(
+        (notice) => {
+          this.processing = notice.externalProcessing;
+          clearInterval(timer);
+        },
+        () => undefined,
+      );
+    const timer = setInterval(read, NOTICE_AGAIN_MS);
+    read();
+    return () => clearInterval(timer);
+  }
+
+  /** `shown` is the processing whose sentence the user has on screen. */
+  async answer(agrees: boolean, shown?: ExternalProcessing): Promise<void> {
     this.#isAnswering = true;
     try {
-      await this.client.answer(agrees);
+      await this.client.answer(agrees, shown);
       // Update immediately, since the server's notification may arrive later.
       this.consent = agrees ? 'agreed' : 'declined';
       this.#isNeeded = this.isAskedAgain = false;
@@ -83,8 +109,9 @@ export class RecordingState {
   }
 
   /** Starts recording the user's room. This counts as the user's consent, unless they have declined. */
-  async start(): Promise<void> {
-    if (this.consent === undefined) await this.answer(true);
+  async start(shown?: ExternalProcessing): Promise<void> {
+    if (this.consent === undefined || (this.consent === 'agreed' && shown !== undefined))
+      await this.answer(true, shown);
     await this.client.start();
   }
 

@@ -46,7 +46,7 @@
   const loading = $derived(
     Promise.all([
       findContents(recap, occurrence),
-      unlessRefused(new Recap(recordingsApi, meeting).recordings(occurrence)),
+      unlessRefused(new Recap(recordingsApi, meeting).recordings(occurrence, { compose: false })),
       isHost ? recap.analytics(occurrence) : undefined,
     ]),
   );

@@ -18,9 +18,10 @@
 
   let { api, meeting, recordings }: Props = $props();
 
-  function detailsOf({ status, duration_seconds: seconds, room_name: room, type }: StoredRecording): string {
+  function detailsOf(recording: StoredRecording): string {
+    const { title, started_at: start, status, duration_seconds: seconds, room_name: room, type } = recording;
     const state = status === 'ready' ? duration(seconds) : recordingsText.status[status];
-    return [state, room, status === 'ready' && type === 'audio' && recordingsText.audioOnly]
+    return [title && dateTime(start), state, room, status === 'ready' && type === 'audio' && recordingsText.audioOnly]
       .filter(Boolean)
       .join(' · ');
   }
@@ -38,7 +39,7 @@
         >
           <Thumbnail {api} {meeting} {recording} />
           <span>
-            <strong>{dateTime(recording.started_at)}</strong>
+            <strong><bdi>{recording.title ?? dateTime(recording.started_at)}</bdi></strong>
             <small class="quiet">{detailsOf(recording)}</small>
           </span>
         </a>

@@ -28,7 +28,9 @@
   /** An email invitation admits its owner to the recordings that are shared with invitees. */
   const api = $derived(kind === 'invited' ? new Api(ROOT, { userToken: invitation }) : entry.recordingsApi());
   const recordings = $derived(
-    kind === 'unknown' ? Promise.resolve(undefined) : unlessRefused(new Recap(api, meeting).recordings()),
+    kind === 'unknown'
+      ? Promise.resolve(undefined)
+      : unlessRefused(new Recap(api, meeting).recordings(undefined, { compose: false })),
   );
 </script>
 

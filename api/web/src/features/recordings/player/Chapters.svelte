@@ -1,19 +1,20 @@
 <script lang="ts">
-  // The chapters: speakers, screen shares, whiteboards and gaps. A click plays from that point.
+  // The chapters: slides, speakers, screen shares, whiteboards, gaps and cuts. A click plays from that point.
   import Icon from '../../../ui/Icon.svelte';
   import { recordingsText } from '../en-portal';
-  import type { Chapter } from './media';
-  import { timecode } from './timecode';
+  import { whenSeen } from '../when-seen';
+  import type { Chapter } from './chapters';
+  import { isIn } from './media';
+  import type { Playback } from './playback.svelte';
   import { titleOfChapter } from './titles';
 
   interface Props {
+    playback: Playback;
     chapters: readonly Chapter[];
-    /** The playback position. */
-    position: number;
     onselect: (position: number) => void;
   }
 
-  let { chapters, position, onselect }: Props = $props();
+  let { playback, chapters, onselect }: Props = $props();
 
   const words = recordingsText.chapters;
 </script>
@@ -21,18 +22,26 @@
 {#if chapters.length === 0}<p>{words.none}</p>{/if}
 <ol data-testid="chapters">
   {#each chapters as chapter (chapter.key)}
+    {@const { kind, picture } = chapter}
     <li>
       <button
         type="button"
         class="flex-row inset-focus"
-        class:gap={chapter.kind === 'gap'}
-        aria-current={position >= chapter.start_ms && position < chapter.end_ms ? 'true' : undefined}
+        class:gap={kind === 'gap' || kind === 'cut'}
+        aria-current={isIn(playback.position, chapter) ? 'true' : undefined}
         data-testid="chapter"
+        data-kind={kind}
         onclick={() => onselect(chapter.start_ms)}
       >
-        <time class="small-print">{timecode(chapter.start_ms)}</time>
-        <span class="wrap-text">{titleOfChapter(chapter)}</span>
-        {#if chapter.kind === 'screen' || chapter.kind === 'whiteboard'}<Icon name={chapter.kind} size={18} />{/if}
+        <time class="small-print">{playback.timeOf(chapter.start_ms)}</time>
+        {#if picture}
+          {@const url = playback.slides.of(picture)}
+          <span class="picture" {@attach url === undefined && whenSeen(() => playback.slides.load(picture))}>
+            {#if url !== undefined}<img src={url} alt="" loading="lazy" />{/if}
+          </span>
+        {/if}
+        <span class="wrap-text"><bdi>{titleOfChapter(chapter)}</bdi></span>
+        {#if kind === 'screen' || kind === 'whiteboard'}<Icon name={kind} size={18} />{/if}
       </button>
     </li>
   {/each}
@@ -67,6 +76,16 @@
   time {
     min-width: 3.2rem;
     font-variant-numeric: tabular-nums;
+  }
+
+  .picture,
+  img {
+    flex: none;
+    width: 5rem;
+    height: 2.8125rem;
+    border-radius: 4px;
+    background: var(--sunken);
+    object-fit: contain;
   }
 
   .gap,

@@ -3,11 +3,10 @@
   import Icon from '../../../ui/Icon.svelte';
   import type { IconName } from '../../../ui/icons';
   import { recordingsText } from '../en-portal';
-  import { COMPOSITE, type Chapter } from './media';
+  import type { Chapter } from './chapters';
   import type { Playback } from './playback.svelte';
   import SeekBar from './SeekBar.svelte';
-  import { timecode } from './timecode';
-  import { titleOfMedium } from './titles';
+  import { titleOfTrack } from './titles';
 
   interface Props {
     playback: Playback;
@@ -27,13 +26,6 @@
   const words = recordingsText.player;
   const SPEEDS = [0.75, 1, 1.25, 1.5, 1.75, 2];
   const AUTOMATIC = '';
-
-  /** The videos that the user can choose from. */
-  const pictures = $derived(
-    playback.media
-      .filter(({ kind }) => kind !== 'sound')
-      .map((medium) => ({ name: medium.name, label: titleOfMedium(playback.recording, medium) })),
-  );
 </script>
 
 {#snippet button(icon: IconName, label: string, testid: string, run: () => void, pressed?: boolean)}
@@ -60,7 +52,9 @@
   )}
   {@render button('rewind', words.back, 'back', () => onjump(-step))}
   {@render button('forward', words.forward, 'forward', () => onjump(step))}
-  <span class="time" data-testid="time">{timecode(playback.position)} / {timecode(playback.recording.end_ms)}</span>
+  <span class="time" data-testid="time">
+    {playback.timeOf(playback.position)} / {playback.timeOf(playback.recording.end_ms)}
+  </span>
   {@render button(
     playback.isMuted ? 'sound-off' : 'sound',
     playback.isMuted ? words.unmute : words.mute,
@@ -85,7 +79,7 @@
   >
     {#each SPEEDS as speed (speed)}<option value={speed}>{words.speedOf(speed)}</option>{/each}
   </select>
-  {#if pictures.length > 1}
+  {#if playback.choices.length > 0}
     <select
       class="pictures"
       value={playback.chosen ?? AUTOMATIC}
@@ -95,9 +89,9 @@
       onchange={({ currentTarget }) => playback.choose(currentTarget.value || undefined)}
     >
       <option value={AUTOMATIC}>{words.automatic}</option>
-      {#each pictures as { name, label } (name)}
-        <option value={name} disabled={name !== COMPOSITE && playback.failed.includes(name)}>
-          {label}
+      {#each playback.choices as track (track.id)}
+        <option value={track.name} disabled={playback.failed.includes(track.id)}>
+          {titleOfTrack(playback.recording, track)}
         </option>
       {/each}
     </select>

@@ -1,25 +1,28 @@
 <script lang="ts">
-  // A recorded whiteboard as it was at the playback position.
+  // The drawings on a recorded whiteboard or slide, as they were at the playback position.
   import { recordingsText } from '../en-portal';
-  import { boardAfter, linesUntil, slideOf, type Board, type Line } from './timeline';
+  import { boardAfter, linesUntil, type Board, type Line } from './timeline';
 
   interface Props {
     lines: readonly Line[];
     position: number;
-    label: string;
+    /** The canvas then has the shape of the view, which is that of the slide's image. */
+    isOnSlide: boolean;
     onerror: () => void;
   }
 
-  let { lines, position, label, onerror }: Props = $props();
+  let { lines, position, isOnSlide, onerror }: Props = $props();
 
-  const [WIDTH, HEIGHT] = [1920, 1080];
+  /** The composite's stage. The server leaves out the drawings beyond it. */
+  const STAGE = { width: 64, height: 45 };
+  /** The canvas's longer side, in pixels. */
+  const SIDE = 1600;
 
   let canvas: HTMLCanvasElement | undefined = $state();
   /** The number of elements in the visible picture. */
   let drawn: number | undefined = $state();
   const count = $derived(linesUntil(lines, position));
   const board = $derived(boardAfter(lines.slice(0, count)));
-  const slide = $derived(slideOf(board));
   let wanted: Board | undefined;
   let isDrawing = false;
 
@@ -28,11 +31,15 @@
     isDrawing = true;
     try {
       const { drawBoard } = await import('./draw-board');
-      while (wanted !== undefined) {
+      while (wanted !== undefined && canvas) {
         const next = wanted;
         wanted = undefined;
-        const picture = await drawBoard(next, WIDTH, HEIGHT);
-        canvas?.getContext('2d')?.drawImage(picture, 0, 0);
+        const shape = isOnSlide ? next.view : STAGE;
+        const scale = SIDE / Math.max(shape.width, shape.height);
+        const [width, height] = [Math.round(shape.width * scale), Math.round(shape.height * scale)];
+        const picture = await drawBoard(next, width, height);
+        // Setting the size also clears the canvas.
+        if (canvas) Object.assign(canvas, { width, height }).getContext('2d')?.drawImage(picture, 0, 0);
         drawn = next.elements.length;
       }
     } finally {
@@ -46,26 +53,17 @@
   });
 </script>
 
-<div role="img" aria-label={label} data-testid="recorded-whiteboard" data-elements={drawn}>
-  <canvas width={WIDTH} height={HEIGHT} bind:this={canvas}></canvas>
+<div role="img" aria-label={recordingsText.player.whiteboard} data-testid="recorded-whiteboard" data-elements={drawn}>
+  <canvas bind:this={canvas}></canvas>
 </div>
-{#if slide}
-  <p class="visually-hidden" data-testid="recorded-slide">{recordingsText.player.slide(slide.page)} {slide.text}</p>
-{/if}
 
 <style>
   div,
   canvas {
     position: absolute;
+    inset: 0;
     width: 100%;
     height: 100%;
-  }
-
-  div {
-    background: #ffffff;
-  }
-
-  canvas {
     object-fit: contain;
   }
 </style>

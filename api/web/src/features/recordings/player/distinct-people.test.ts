@@ -1,4 +1,4 @@
-import type { RecordingDetails, TranscriptLine } from '@plenary/client';
+import type { RecordingDetails, RecordingPlayback, TranscriptLine } from '@plenary/client';
 import { expect, it } from 'vitest';
 
 import { DistinctPeople } from './distinct-people';
@@ -24,6 +24,10 @@ it('numbers people with the same name in the order in which they came, wherever 
   );
   expect(namesIn(recording.speakers)).toEqual(['Ada (2)', 'Ada (1)', 'Bob', null]);
   expect(namesIn(recording.screens)).toEqual(['Ada (2)']);
+  const { scenes } = people.nameScenes({
+    scenes: [{ speaker: chapter('b', 'Ada', 0), screen: null }],
+  } as unknown as RecordingPlayback);
+  expect(scenes).toMatchObject([{ speaker: { participant_name: 'Ada (2)' }, screen: null }]);
   const line = (id: string | null, name: string): TranscriptLine => ({
     id: '',
     participant_id: id,

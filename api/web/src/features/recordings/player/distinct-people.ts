@@ -1,5 +1,5 @@
 // Numbers duplicate names and marks guests in a recording, as in a call. Pure.
-import type { RecordedChapter, RecordingDetails, TranscriptLine } from '@plenary/client';
+import type { RecordedChapter, RecordingDetails, RecordingPlayback, TranscriptLine } from '@plenary/client';
 
 import { markedName } from '../../participants/guests';
 import { DistinctNames } from '../../participants/names';
@@ -26,6 +26,12 @@ export class DistinctPeople {
   /** Adds numbers to duplicate speaker names. Covers only the people listed in the recording's details. */
   nameLines(lines: readonly TranscriptLine[]): TranscriptLine[] {
     return this.#name(lines);
+  }
+
+  nameScenes(layout: RecordingPlayback): RecordingPlayback {
+    const name = <T extends Entry>(person: T | null): T | null => person && (this.#name([person])[0] ?? null);
+    const scenes = layout.scenes.map((one) => ({ ...one, speaker: name(one.speaker), screen: name(one.screen) }));
+    return { ...layout, scenes };
   }
 
   #name<T extends Entry>(entries: readonly T[]): T[] {

@@ -9,7 +9,7 @@ import { filling, type Board } from './timeline';
 
 type Elements = Parameters<typeof restoreElements>[0];
 
-/** Draws the view of a whiteboard onto a new canvas. The size is in pixels. */
+/** Draws the view of a whiteboard onto a new, transparent canvas. The size is in pixels. */
 export function drawBoard(
   { elements, images, view }: Board,
   width: number,
@@ -25,7 +25,7 @@ export function drawBoard(
   ]);
   return exportToCanvas({
     elements: getNonDeletedElements(restoreElements(drawable as unknown as Elements, null, { repairBindings: true })),
-    appState: { exportBackground: true, viewBackgroundColor: '#ffffff' },
+    appState: { exportBackground: false, viewBackgroundColor: '#ffffff' },
     files: Object.fromEntries(files) as BinaryFiles,
     exportingFrame: frame as ExcalidrawFrameElement,
     getDimensions: () => ({ width, height, scale: width / area.width }),

@@ -1,6 +1,6 @@
 // The player's media elements. They are reused for different files, because Safari lets an element play sound only
 // after a click has started that same element.
-import { MAX_PICTURES, MAX_SOUNDS, type Medium } from './media';
+import { MAX_PICTURES, type Medium } from './media';
 
 /** A file with a link to it. */
 export interface LoadedMedium {
@@ -10,8 +10,8 @@ export interface LoadedMedium {
   linkedAt: number;
 }
 
-/** The player's media elements. Sound uses `audio` elements, the only kind that iOS plays simultaneously. */
-export const ELEMENTS = [...Array<'video'>(MAX_PICTURES).fill('video'), ...Array<'audio'>(MAX_SOUNDS).fill('audio')];
+/** The player's media elements. The sound has an `audio` element, which phones keep playing in the background. */
+export const ELEMENTS = [...Array<'video'>(MAX_PICTURES).fill('video'), 'audio'];
 
 export class ElementPool {
   /** The file loaded in each of `ELEMENTS`. */
@@ -49,21 +49,22 @@ export class ElementPool {
   /** Keeps these files loaded, and frees all other elements. */
   retain(media: readonly Medium[]): void {
     this.files.forEach((file, index) => {
-      if (file !== undefined && !media.some(({ name }) => name === file.medium.name)) this.#set(index, undefined);
+      if (file !== undefined && !media.some(({ id }) => id === file.medium.id)) this.#set(index, undefined);
     });
   }
 
   /** Call this in a click handler. The browser then allows each element to load and play any file. */
   unlock(): void {
     for (const element of this.#elements) {
-      if (element?.paused !== true) continue;
+      // A file that has ended would start again.
+      if (element?.paused !== true || element.ended) continue;
       element.play().catch(() => undefined);
       element.pause();
     }
   }
 
-  #indexOf({ name }: Medium): number {
-    return this.files.findIndex((file) => file?.medium.name === name);
+  #indexOf({ id }: Medium): number {
+    return this.files.findIndex((file) => file?.medium.id === id);
   }
 
   #set(index: number, file: LoadedMedium | undefined): void {

@@ -1,74 +1,125 @@
-// Plays the files of a recording in sync: all media elements follow one clock.
-import type { RecordingDetails } from '@plenary/client';
+// Plays a recording. The element with the sound is the clock, and everything else follows it.
 import { untrack } from 'svelte';
 
-import { localUrl } from '../../../rest/link';
 import { ElementPool, type LoadedMedium } from './element-pool.svelte';
-import { COMPOSITE, fileTime, isSameFile, mediaOf, select, skipGap, type Medium } from './media';
-import { probe } from './probe';
-import { Timelines } from './timelines.svelte';
+import { Links } from './links.svelte';
+import {
+  changesOf,
+  fileTime,
+  idOf,
+  isIn,
+  mediaOf,
+  overlap,
+  recordingTime,
+  select,
+  upcoming,
+  type Content,
+  type Medium,
+} from './media';
+import { backOff, probe } from './probe';
+import { follow, hasData, HAVE_METADATA, isReadyAt, needsStart, rest, setPlaying } from './sync';
+import { clockTime } from './timecode';
+import { parseTimeline, type Line } from './timeline';
+import { WholeFiles } from './whole-files.svelte';
 
-/** How often the elements are compared with the clock. */
-const TICK_MS = 200;
-/**
- * An element that drifts by more than `JUMP_MS` seeks. Drift below `SYNC_MS` is ignored. In between, the playback rate
- * is adjusted.
- */
-const [JUMP_MS, SYNC_MS] = [400, 60];
-const MAX_SLEW = 0.04;
-/** The maximum drift from the clock while playback is paused. */
-const EXACT_MS = 20;
-/** Links are renewed at this age, because they expire after five minutes. */
-const LINKS_MS = 4 * 60_000;
-/** The delay before a failed link renewal is retried. */
-const RENEW_AGAIN_MS = 5000;
-/** A file that takes longer than this to load is skipped. */
-const PATIENCE_MS = 15_000;
-/** `HTMLMediaElement.readyState`. */
-const [HAVE_METADATA, HAVE_FUTURE_DATA] = [1, 3];
-
-/** Uses the wall clock, because `performance.now()` stops while the computer sleeps. */
-const isOld = (linkedAt: number): boolean => Date.now() - linkedAt > LINKS_MS;
+/** The longest and the shortest time between two comparisons of the elements with the clock. */
+const [TICK_MS, SHORTEST_TICK_MS] = [100, 10];
+/** How long the sound waits for the pictures at a start or after a seek. Once it runs, it doesn't wait for them. */
+const PATIENCE_MS = 1500;
+/** Seeks that follow each other this quickly are a drag of the seek bar, which loads no slides. */
+const DRAG_MS = 150;
+/** A file is given up if it fails again within this time. */
+const RELAPSE_MS = 20_000;
+/** An element rounds the time that it was set to by less than this. */
+const ROUNDING_MS = 250;
+/** `MediaError.code`. */
+const MEDIA_ERR_NETWORK = 2;
 
 export class Playback {
   /** The playback position, in milliseconds since the start of the recording. */
   position = $state(0);
   /** The user has pressed play. */
   isPlaying = $state(false);
+  /** The user has neither played nor sought. */
+  isUntouched = $state(true);
   /** A needed file is still loading. */
   isWaiting = $state(false);
-  /** The server has refused a file for now, and the player will ask again. */
+  /** The server has refused the sound for now, and the player will ask again. */
   isRefused = $state(false);
   speed = $state(1);
   volume = $state(1);
   isMuted = $state(false);
-  /** The name of the selected video or of the composite. `undefined` means automatic selection. */
+  /** The name of the selected track. `undefined` shows what the composite shows. */
   chosen = $state<string | undefined>();
-  picture = $state.raw<Medium | undefined>();
-  /** The names of the files that can't be played. */
+  /** The videos to show. */
+  shown = $state.raw<readonly Medium[]>([]);
+  /** The ids of the files that can't be loaded. */
   failed = $state.raw<readonly string[]>([]);
-  recording = $state.raw() as RecordingDetails;
-  readonly media = $derived(mediaOf(this.recording));
-  readonly timelines = new Timelines();
-  readonly #pool = new ElementPool();
-  /** The time of the last tick; undefined while the clock is stopped. */
-  #runsSince: number | undefined;
-  #waitsSince: number | undefined;
-  /** When the links in `recording` were issued, and when new ones were last requested. */
-  #linkedAt = Date.now();
-  #askedAt = 0;
-  #renewal: Promise<void> | undefined;
-  /** The names of the files that got a second attempt. */
-  #retried: readonly string[] = [];
+  readonly links: Links;
+  /** The object URL of each slide's image. */
+  readonly slides: WholeFiles<string>;
+  readonly timelines: WholeFiles<readonly Line[]>;
 
-  /** `renew` fetches the recording with new links. */
-  constructor(
-    recording: RecordingDetails,
-    private readonly renew: () => Promise<RecordingDetails>,
-  ) {
-    this.recording = recording;
-    this.position = recording.start_ms;
-    if (this.media.some(({ name }) => name === COMPOSITE)) this.chosen = COMPOSITE;
+  readonly recording = $derived.by(() => this.links.content.recording);
+  readonly layout = $derived.by(() => this.links.content.layout);
+  readonly #media = $derived.by(() => mediaOf(this.links.content));
+  /** A file of the current version can't be loaded. */
+  readonly hasFailed = $derived.by(() => this.failed.some((id) => id.startsWith(idOf(this.links.content, ''))));
+  readonly #changes = $derived(changesOf(this.layout));
+  /** The ids of the files that the browser has failed to decode. */
+  #undecodable = $state.raw<readonly string[]>([]);
+  readonly #clips = $derived(this.#media.clips.filter((clip) => this.#isUsable(clip)));
+  /** The browser can't decode the sound or a clip, so it needs the composite. */
+  readonly lacksCodec = $derived(![this.#media.sound, ...this.#media.clips].every((one) => this.#decodes(one)));
+  /** The tracks that the user can choose from. */
+  readonly choices = $derived(
+    this.#media.tracks.filter((one) => this.#decodes(one) && this.#decodes(this.#media.sound)),
+  );
+  /** The file with the sound. Undefined if none can be played. */
+  readonly clock = $derived.by(() => {
+    const { sound, composite } = this.#media;
+    const isComplete = this.recording.composition.status === 'ready' && !this.links.content.isUncut;
+    const isBetter = this.chosen === undefined && (this.lacksCodec || (this.layout.prefers_composite && isComplete));
+    return [isBetter ? composite : undefined, sound].find((one) => one !== undefined && this.#isUsable(one));
+  });
+  readonly hasEnded = $derived(this.position >= this.recording.end_ms);
+  readonly #start = $derived(this.#media.sound.pieces[0]?.start_ms ?? this.recording.start_ms);
+  readonly isAtStart = $derived(this.isUntouched && this.position === this.#start);
+  /** The time whose picture is shown. At the end, the last picture stays. */
+  readonly moment = $derived(this.hasEnded ? (this.#media.sound.pieces.at(-1)?.end_ms ?? 0) - 1 : this.position);
+  readonly scene = $derived(this.layout.scenes.find((one) => isIn(this.moment, one)));
+  readonly slide = $derived(this.layout.slides.find((one) => isIn(this.moment, one)));
+
+  readonly #pool = new ElementPool();
+  readonly #supported: Record<string, boolean> = {};
+  /** The clock's file, once its element has been set to `position`. From then on, the element says what the time is. */
+  #placed: LoadedMedium | undefined;
+  /** Whether the clock's element was left playing, and its time when it last stood still. */
+  #wasPlaying = false;
+  #restedAt = 0;
+  #waitsUntil = 0;
+  #dragsUntil = 0;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isStarted = false;
+  /** When each file got a second attempt. */
+  #retriedAt: Partial<Record<string, number>> = {};
+
+  /** `renew` fetches the recording with new links, and gives it to `links`. */
+  constructor(content: Content, renew: () => Promise<void>, position?: number) {
+    const leaveOut = (id: string): void => this.leaveOut(id);
+    this.links = new Links(content, renew);
+    this.slides = new WholeFiles(
+      this.links,
+      async (file) => URL.createObjectURL(await file.blob()),
+      leaveOut,
+      (url) => URL.revokeObjectURL(url),
+    );
+    this.timelines = new WholeFiles<readonly Line[]>(
+      this.links,
+      async (file) => parseTimeline(await file.text()),
+      leaveOut,
+    );
+    this.position = Math.min(this.recording.end_ms, Math.max(this.#start, position ?? 0));
   }
 
   /** The file loaded in each of `ELEMENTS`. */
@@ -76,21 +127,34 @@ export class Playback {
     return this.#pool.files;
   }
 
-  /** Runs the clock until the returned function is called. */
+  /** A position as the player's clock shows it. */
+  timeOf(position: number): string {
+    return clockTime(position, this.recording.start_ms);
+  }
+
+  /** Keeps the elements in sync until the returned function is called. */
   start(): () => void {
+    this.#isStarted = true;
     this.update();
-    const timer = setInterval(() => this.update(), TICK_MS);
-    return () => clearInterval(timer);
+    return () => {
+      [this.#isStarted, this.isPlaying] = [false, false];
+      clearTimeout(this.#timer);
+      this.#pool.retain([]);
+      this.slides.clear();
+    };
   }
 
   play(): void {
-    if (this.position >= this.recording.end_ms) this.position = this.recording.start_ms;
-    this.isPlaying = true;
+    if (this.hasEnded) this.seek(this.#start);
+    if (this.clock === undefined) this.retry();
+    [this.isPlaying, this.isUntouched] = [true, false];
+    this.#waitsUntil = performance.now() + PATIENCE_MS;
     this.#pool.unlock();
     this.update();
   }
 
   pause(): void {
+    this.#advance();
     this.isPlaying = false;
     this.update();
   }
@@ -98,209 +162,185 @@ export class Playback {
   readonly toggle = (): void => (this.isPlaying ? this.pause() : this.play());
 
   seek(position: number): void {
-    const { start_ms: start, end_ms: end } = this.recording;
-    this.#runsSince = undefined;
-    this.position = Math.min(end, Math.max(start, position));
-    this.#waitsSince = undefined;
+    this.position = Math.min(this.recording.end_ms, Math.max(this.recording.start_ms, position));
+    [this.#placed, this.isUntouched] = [undefined, false];
+    this.#waitsUntil = performance.now() + PATIENCE_MS;
     this.update();
+    this.#dragsUntil = performance.now() + DRAG_MS;
   }
 
-  /** Shows one video while it is available, or the composite. Undefined selects automatically. */
+  /** Shows one track while it is available. Undefined selects automatically. */
   choose(name: string | undefined): void {
     this.chosen = name;
     this.update();
   }
 
-  /** Applies updated details, such as a finished composite or recovered parts. */
-  replace(recording: RecordingDetails): void {
-    this.recording = recording;
-    this.#linkedAt = Date.now();
-    // Reload files whose content has changed, because their timestamps have changed too.
-    for (const medium of this.media) {
-      const file = this.#pool.fileOf(medium);
-      if (file !== undefined && !isSameFile(file.medium, medium)) this.#load(medium);
-    }
-  }
-
   /** The Svelte attachment for one of `ELEMENTS`. */
-  readonly follow =
+  readonly attach =
     (index: number) =>
     (element: HTMLMediaElement): (() => void) =>
       untrack(() => this.#pool.attach(index, element));
 
-  /** Handles an element that can't load or play its file. */
-  async fail(index: number): Promise<void> {
+  /** Handles an element that can't load or play its file. `code` is that of its `MediaError`. */
+  async fail(index: number, code?: number): Promise<void> {
     const file = this.loaded[index];
     if (file === undefined) return;
-    await this.#renewLinks();
-    // The file has been reloaded or replaced in the meantime.
+    if (!this.links.areNewerThan(file.linkedAt)) await this.links.renew();
+    // A new version has other files.
+    this.update();
     if (this.loaded[index] !== file) return;
-    const isWorthAnother = this.#hasNewerLink(file) || (await this.#mayLoadLater(file));
-    if (this.loaded[index] !== file) return;
-    if (isWorthAnother) this.#load(file.medium);
-    else this.leaveOut([file.medium.name]);
-  }
-
-  /** Asks the server why a file has failed, since elements don't tell, and waits for as long as it says. */
-  async #mayLoadLater({ medium: { name }, url }: LoadedMedium): Promise<boolean> {
-    const answer = await probe(url);
-    if (answer === 'failed') return false;
-    if (answer === 'available') {
-      // The server may have had room again just now. Otherwise the browser can't decode the file.
-      const isFirst = !this.#retried.includes(name);
-      if (isFirst) this.#retried = [...this.#retried, name];
-      return isFirst;
+    const { id, kind } = file.medium;
+    if (this.links.areNewerThan(file.linkedAt)) return this.#load(file.medium);
+    const answer = await probe(file.url);
+    if (typeof answer === 'object') {
+      this.#retriedAt[id] = undefined;
+      this.isRefused ||= kind === 'sound' || kind === 'composite';
+      await backOff(answer);
     }
-    this.#retried = this.#retried.filter((other) => other !== name);
-    this.isRefused = true;
-    // Spread the viewers who were refused together.
-    await new Promise((resolve) => setTimeout(resolve, answer.retryAfterMs * (1 + Math.random())));
-    this.#waitsSince = undefined;
-    return true;
+    if (this.loaded[index] !== file) return;
+    if (answer === 'failed') this.leaveOut(id);
+    else if (performance.now() > (this.#retriedAt[id] ?? -Infinity) + RELAPSE_MS) {
+      // The server may have had room again just now.
+      if (answer === 'available') this.#retriedAt[id] = performance.now();
+      this.#load(file.medium);
+    } else if (code === MEDIA_ERR_NETWORK) this.leaveOut(id);
+    else this.#undecodable = [...this.#undecodable, id];
   }
 
-  /** Goes on without files that can't be played. */
-  leaveOut(names: readonly string[]): void {
-    this.failed = [...this.failed.filter((name) => !names.includes(name)), ...names];
-    // If the chosen video has failed, fall back to automatic selection.
-    if (this.chosen !== undefined && names.includes(this.chosen)) this.chosen = undefined;
+  /** Goes on without a file that can't be loaded, unless it has the sound. */
+  leaveOut(id: string): void {
+    if (!this.failed.includes(id)) this.failed = [...this.failed, id];
+    if (this.choices.some((track) => track.id === id && track.name === this.chosen)) this.chosen = undefined;
+    if (this.clock === undefined) this.isPlaying = false;
   }
 
   /** Retries the files that failed. */
   retry(): void {
-    [this.failed, this.#retried] = [[], []];
+    for (const id of this.failed) for (const files of [this.slides, this.timelines]) files.forget(id);
+    [this.failed, this.#undecodable, this.#retriedAt] = [[], [], {}];
     this.update();
   }
 
   /** Syncs all elements to the clock. */
   update(): void {
+    if (!this.#isStarted) return;
     this.#advance();
-    const at = this.position;
-    const playable = this.media.filter(({ name }) => !this.failed.includes(name));
-    // Without the right to the tracks, there is nothing to choose.
-    const chosen = this.recording.access === undefined ? this.chosen : COMPOSITE;
-    const { picture, needed, loaded } = select(this.recording, playable, at, chosen);
-    this.picture = picture;
-    this.#pool.retain(loaded);
-    for (const medium of loaded) if (this.#pool.fileOf(medium) === undefined) this.#load(medium);
-    // In a background tab, don't wait for silent videos, which browsers pause there. The audio keeps playing.
-    const isUsed = ({ kind }: Medium): boolean => !document.hidden || kind === 'sound' || kind === 'composite';
-    const missing = needed.filter((medium) => isUsed(medium) && !this.#isReady(medium, at));
-    this.isWaiting = missing.length > 0;
-    this.isRefused &&= this.isWaiting;
-    const runs = this.isPlaying && !this.isWaiting;
-    this.#runsSince = runs ? performance.now() : undefined;
-    this.#refreshLinks(missing);
-    for (const medium of loaded) {
-      if (isUsed(medium)) this.#align(medium, at, runs);
-      else this.#pool.elementOf(medium)?.pause();
+    const pictures = this.#loadFiles();
+    // Browsers pause silent videos in a background tab. The sound keeps playing.
+    const visible = document.hidden ? [] : pictures.filter((one) => this.shown.includes(one));
+    const late = visible.filter((one) => !this.#isReady(one));
+    const isMoving = this.#runClock(late.length > 0 && performance.now() < this.#waitsUntil);
+    for (const medium of pictures) {
+      const video = this.#pool.elementOf(medium);
+      if (video === undefined) continue;
+      video.muted = true;
+      if (document.hidden) setPlaying(video, false);
+      else if (isMoving && visible.includes(medium)) follow(video, fileTime(medium, this.moment), this.speed);
+      else rest(video, fileTime(medium, this.moment), this.isPlaying);
     }
-    this.#limitWaiting(missing);
+    this.#refreshLinks(late);
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.update(), this.#untilNextTick(isMoving));
   }
 
+  #untilNextTick(isMoving: boolean): number {
+    if (!this.isPlaying || this.isWaiting) return TICK_MS;
+    const change = isMoving ? (this.#changes.find((at) => at > this.position) ?? Infinity) : this.position;
+    return Math.min(TICK_MS, Math.max(SHORTEST_TICK_MS, (change - this.position) / this.speed));
+  }
+
+  /** Reads the position from the clock. */
   #advance(): void {
-    const passed = this.#runsSince === undefined ? 0 : performance.now() - this.#runsSince;
-    const { end_ms: end } = this.recording;
-    const at = this.position + passed * this.speed;
-    this.position = Math.min(end, this.isPlaying ? skipGap(this.recording, at) : at);
-    if (this.position >= end) this.isPlaying = false;
+    const file = this.#placed;
+    const element = file && this.loaded.includes(file) ? this.#pool.elementOf(file.medium) : undefined;
+    if (file !== undefined && element !== undefined && element.error === null) {
+      // The system starts and stops the sound too: for a headset's button, a phone call, or for lack of a click.
+      if (element.paused === this.#wasPlaying && !element.ended) this.isPlaying = !element.paused;
+      if (this.isPlaying && !element.seeking) {
+        const at = recordingTime(file.medium, element.currentTime * 1000);
+        // Rounding must not lead back into the previous chapter, but a phone's lock screen can seek too.
+        const wentBack = fileTime(file.medium, this.position) - element.currentTime * 1000 > ROUNDING_MS;
+        if (element.ended) this.position = this.recording.end_ms;
+        else if (at > this.position || wentBack) this.position = at;
+      }
+    }
+    if (this.hasEnded) [this.position, this.isPlaying] = [this.recording.end_ms, false];
+  }
+
+  /** Loads what is needed now and soon. Returns the silent videos. */
+  #loadFiles(): Medium[] {
+    const chosen = this.choices.find(({ name }) => name === this.chosen);
+    // An erasure or a cut may have removed the track.
+    this.chosen = chosen?.name;
+    const { clock, layout } = this;
+    const span = upcoming(this.#media.sound, this.moment);
+    const isComposite = clock?.kind === 'composite';
+    const { shown, loaded } = isComposite ? { shown: [clock], loaded: [] } : select(this.#clips, chosen, span);
+    if (shown.length !== this.shown.length || shown.some((one, index) => one !== this.shown[index])) this.shown = shown;
+    const all = clock === undefined ? loaded : [clock, ...loaded];
+    this.#pool.retain(all);
+    const needed = all.filter((one) => one === clock || !document.hidden);
+    for (const medium of needed) if (this.#pool.fileOf(medium) === undefined) this.#load(medium);
+    if (isComposite || performance.now() < this.#dragsUntil) return loaded;
+    const next = layout.slides.filter(({ end_ms }) => end_ms > span.start_ms).slice(0, 2);
+    for (const { picture } of next) if (picture !== null) this.slides.load(picture);
+    for (const { whiteboard } of layout.scenes.filter((scene) => overlap(scene, span))) {
+      const name = whiteboard === null ? null : layout.whiteboards[whiteboard]?.name;
+      if (name) this.timelines.load(name);
+    }
+    return loaded;
+  }
+
+  /** Starts or stops the clock. Returns whether it moves: sound starts later than a video would. */
+  #runClock(waitsForPictures: boolean): boolean {
+    const { clock } = this;
+    const [file, element] = clock ? [this.#pool.fileOf(clock), this.#pool.elementOf(clock)] : [];
+    if (file === undefined || element === undefined) {
+      this.isWaiting = true;
+      return false;
+    }
+    if (this.#placed !== file && element.readyState >= HAVE_METADATA) {
+      const time = fileTime(file.medium, this.position) / 1000;
+      if (element.currentTime !== time) element.currentTime = time;
+      [this.#placed, this.#restedAt] = [file, element.currentTime];
+    }
+    [element.muted, element.volume] = [this.isMuted, this.volume];
+    if (element.playbackRate !== this.speed) element.playbackRate = this.speed;
+    this.isWaiting = this.#placed !== file || !hasData(element) || element.error !== null || waitsForPictures;
+    this.isRefused &&= this.isWaiting;
+    const runs = this.isPlaying && !this.isWaiting;
+    if (runs) this.#waitsUntil = 0;
+    else this.#restedAt = element.currentTime;
+    this.#wasPlaying = runs || (this.isPlaying && needsStart(element));
+    setPlaying(element, this.#wasPlaying);
+    return runs && element.currentTime > this.#restedAt;
+  }
+
+  #isReady(medium: Medium): boolean {
+    const video = this.#pool.elementOf(medium);
+    return video !== undefined && isReadyAt(video, fileTime(medium, this.moment));
   }
 
   /** Loads a file with its latest link. */
   #load(medium: Medium): void {
-    if (medium.kind !== 'whiteboard') {
-      this.#pool.load({ medium, url: this.#linkTo(medium), linkedAt: this.#linkedAt });
-      return;
-    }
-    const link = async (): Promise<string> => {
-      if (isOld(this.#linkedAt)) await this.#renewLinks();
-      return this.#linkTo(medium);
-    };
-    this.timelines.load(medium, link).catch(() => this.leaveOut([medium.name]));
+    this.#pool.load({ medium, url: this.links.to(medium.name), linkedAt: this.links.issuedAt });
   }
 
-  #linkTo(medium: Medium): string {
-    const { files, tracks, whiteboards } = this.recording;
-    return localUrl([...files, ...tracks, ...whiteboards].find(({ name }) => name === medium.name)?.url ?? '');
-  }
-
-  /**
-   * Renews old links. A file switches to its new link only when it needs more data, because switching interrupts
-   * playback.
-   */
-  #refreshLinks(missing: readonly Medium[]): void {
-    const needsLinks = this.isPlaying || this.isWaiting;
-    if (needsLinks && isOld(this.#linkedAt) && Date.now() - this.#askedAt > RENEW_AGAIN_MS) void this.#renewLinks();
-    for (const medium of missing) {
+  /** A file switches to a new link only when it needs more data, because switching interrupts it. */
+  #refreshLinks(late: readonly Medium[]): void {
+    if (this.isPlaying || this.isWaiting || late.length > 0) this.links.renewIfDue();
+    for (const medium of this.isWaiting && this.clock ? [this.clock, ...late] : late) {
       const file = this.#pool.fileOf(medium);
-      if (file !== undefined && this.#hasNewerLink(file)) this.#load(medium);
+      if (file !== undefined && this.links.areNewerThan(file.linkedAt)) this.#load(medium);
     }
   }
 
-  #hasNewerLink({ linkedAt }: LoadedMedium): boolean {
-    return isOld(linkedAt) && !isOld(this.#linkedAt);
+  #decodes({ id, type }: Medium): boolean {
+    this.#supported[type] ??= document.createElement('video').canPlayType(type) !== '';
+    return this.#supported[type] && !this.#undecodable.includes(id);
   }
 
-  /** If the renewal fails, the old links stay in use. */
-  #renewLinks(): Promise<void> {
-    this.#askedAt = Date.now();
-    this.#renewal ??= this.renew()
-      .then(
-        (recording) => this.replace(recording),
-        () => undefined,
-      )
-      .finally(() => (this.#renewal = undefined));
-    return this.#renewal;
-  }
-
-  /** Skips files that load too slowly. Waiting counts only after a click (for iOS) and in a visible tab (Chrome). */
-  #limitWaiting(missing: readonly Medium[]): void {
-    const counts = this.isWaiting && this.isPlaying && !document.hidden;
-    this.#waitsSince = counts ? (this.#waitsSince ?? performance.now()) : undefined;
-    if (this.#waitsSince === undefined || performance.now() - this.#waitsSince <= PATIENCE_MS) return;
-    this.#waitsSince = undefined;
-    this.leaveOut(missing.map(({ name }) => name));
-  }
-
-  #isReady(medium: Medium, at: number): boolean {
-    if (medium.kind === 'whiteboard') return this.timelines.of(medium) !== undefined;
-    const [element, time] = [this.#pool.elementOf(medium), fileTime(medium, at)];
-    if (time === undefined || element?.ended === true) return true;
-    return (
-      element !== undefined &&
-      !element.seeking &&
-      element.readyState >= HAVE_FUTURE_DATA &&
-      Math.abs(element.currentTime * 1000 - time) <= JUMP_MS
-    );
-  }
-
-  #align(medium: Medium, at: number, runs: boolean): void {
-    const element = this.#pool.elementOf(medium);
-    if (element === undefined) return;
-    const hasSound = medium.kind === 'sound' || medium.kind === 'composite';
-    [element.muted, element.volume] = [!hasSound || this.isMuted, this.volume];
-    const time = fileTime(medium, at);
-    // Between two pieces, the element waits at the start of the next piece.
-    const next = time ?? medium.pieces.find((piece) => piece.start_ms >= at)?.file_ms;
-    // Clamp to the file's duration, since its last frame may start slightly before the piece ends.
-    const wanted =
-      next === undefined || !Number.isFinite(element.duration) ? next : Math.min(next, element.duration * 1000);
-    const ahead = wanted === undefined ? 0 : element.currentTime * 1000 - wanted;
-    const canJump = element.readyState >= HAVE_METADATA && !element.seeking;
-    if (canJump && wanted !== undefined && Math.abs(ahead) > (this.isPlaying ? JUMP_MS : EXACT_MS))
-      element.currentTime = wanted / 1000;
-    const slew = Math.abs(ahead) > SYNC_MS ? Math.min(MAX_SLEW, Math.max(-MAX_SLEW, ahead / 2000)) : 0;
-    const rate = this.speed * (1 - slew);
-    if (element.playbackRate !== rate) element.playbackRate = rate;
-    // Call `play()` early, as iOS loads only metadata until then. Without data, the element can't run ahead.
-    const loads = this.isPlaying && element.readyState < HAVE_FUTURE_DATA;
-    if (!(runs || loads) || time === undefined) {
-      if (!element.paused) element.pause();
-    } else if (element.paused && !element.ended) {
-      element.play().catch((error: unknown) => {
-        // The browser requires another click. The element's `error` event reports all other failures.
-        if (error instanceof DOMException && error.name === 'NotAllowedError') this.pause();
-      });
-    }
+  #isUsable(medium: Medium): boolean {
+    return this.#decodes(medium) && !this.failed.includes(medium.id);
   }
 }

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { boardAfter, filling, linesUntil, parseTimeline, slideOf } from './timeline';
+import { boardAfter, filling, linesUntil, parseTimeline } from './timeline';
 
 const draw = (at_ms: number, id: string, index: string, version = 1): object => ({
   at_ms,
@@ -37,12 +37,4 @@ it('has the elements of any time, in stacking order', () => {
 it('keeps the view and the images when another node begins again', () => {
   const { view, images } = boardAt(500);
   expect([filling(view, 2), [...images.keys()]]).toEqual([{ x: 0, y: 0, width: 20, height: 10 }, ['file']]);
-});
-
-it("finds the slide's text, which a drawing can't imitate", () => {
-  const page = (id: string, text: string) =>
-    JSON.stringify({ at_ms: 0, type: 'draw', element: { id, customData: { page: 3, text } } });
-  const lines = parseTimeline([page('drawing', 'Forged'), page('slide/deck/deck', 'Fractions')].join('\n'));
-  expect(slideOf(boardAfter(lines.slice(0, 1)))).toBeUndefined();
-  expect(slideOf(boardAfter(lines))).toEqual({ page: 3, text: 'Fractions' });
 });

@@ -60,11 +60,6 @@ export function boardAfter(lines: readonly Line[]): Board {
   return { elements: stacked, images, view };
 }
 
-/** The page that a whiteboard with slides shows. Only the server can give an element an id with a slash. */
-export function slideOf({ elements }: Board): { page: number; text: string } | undefined {
-  return elements.find(({ id }) => id.startsWith('slide/'))?.['customData'] as ReturnType<typeof slideOf>;
-}
-
 /** Widens or heightens a view to an aspect ratio. */
 export function filling({ x, y, width, height }: View, ratio: number): View {
   const [wider, higher] = [Math.max(width, height * ratio), Math.max(height, width / ratio)];
