@@ -18,6 +18,7 @@ DENY_VERSION=0.19.0
 NEXTEST_VERSION=0.9.132
 # Only for a machine without a suitable Node.js. Both conda-forge and PyPI must have it.
 NODE_VERSION=24.16.0
+MODEL_SERVERS=(whisper.cpp=1.8.3 'llama.cpp=9222=cpu_*')
 STAMPS=$ROOT/.run/stamps
 TOOLS=$ROOT/.run/tools
 CI_CACHE=${PLENARY_CI_CACHE:-${HOME:-/root}/.cache/plenary-ci}
@@ -75,6 +76,12 @@ conda_forge() {
   have micromamba && micromamba create --quiet --yes --prefix "$to" -c conda-forge "$1=$2" </dev/null >&2
 }
 
+# need_micromamba PROGRAM: for a program that only conda-forge has.
+need_micromamba() {
+  have micromamba || die "missing: micromamba, which installs $1 from conda-forge; install it" \
+    "(https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html) and try again"
+}
+
 # pip_install FOLDER ARGUMENT…: installs Python packages to an emptied folder.
 pip_install() {
   python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip
@@ -118,8 +125,7 @@ need_ffmpeg() {
   for version in "$@"; do
     name=ffmpeg-$version
     up_to_date "$name" "$version" "$TOOLS/$name/commands/ffmpeg" && continue
-    have micromamba || die "missing: micromamba, which installs ffmpeg $version from conda-forge; install it" \
-      "(https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html) and try again"
+    need_micromamba "ffmpeg $version"
     say "installing ffmpeg $version to .run/tools"
     # The other builds lack libx264.
     conda_forge ffmpeg "$version.*=gpl_*" "$name" || die "could not install ffmpeg $version (is conda-forge reachable?)"
@@ -195,6 +201,27 @@ speech_models() {
       die "could not download $model (is huggingface.co reachable?)"
     touch "$ROOT/.run/models/$model/complete"
   done
+}
+
+# need_model_servers: installs whisper.cpp and llama.cpp to .run/tools, and converts a model for each in .run/models.
+need_model_servers() {
+  local server name hash
+  for server in "${MODEL_SERVERS[@]}"; do
+    name=${server%%=*}
+    up_to_date "$name" "$server" "$TOOLS/$name" && continue
+    need_micromamba "$name"
+    say "installing $name to .run/tools"
+    conda_forge "$name" "${server#*=}" || die "could not install $name (is conda-forge reachable?)"
+    stamp "$name" "$server"
+  done
+  speech_models openai/whisper-tiny
+  hash=$(digest "$ROOT/tests/model-servers")
+  up_to_date converted-models "$hash" "$ROOT/.run/models/llama.gguf" && return
+  python_packages model-servers/requirements.txt
+  say "downloading a language model, and converting the models for whisper.cpp and llama.cpp"
+  HF_HUB_DISABLE_PROGRESS_BARS=1 PYTHONPATH=$ROOT/.run/model-servers/requirements python3 "$ROOT/tests/model-servers/convert.py" "$ROOT/.run/models" </dev/null >&2 ||
+    die "could not download and convert the models (is huggingface.co reachable?)"
+  stamp converted-models "$hash"
 }
 
 # linters: installs ruff, mypy and cargo-deny under .run, and puts them on the PATH.

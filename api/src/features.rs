@@ -37,6 +37,7 @@ pub mod recordings;
 pub(crate) mod revocation;
 pub(crate) mod scheduling;
 pub mod streams;
+pub mod summaries;
 pub mod webhooks;
 pub(crate) mod webinars;
 pub mod whiteboards;
@@ -54,6 +55,7 @@ use participants::audience::Audience;
 use platforms::documents::Downloads;
 use reactions::collector::Reactions;
 use recordings::media::IndexCache;
+use recordings::playback::Playbacks;
 use whiteboards::Whiteboards;
 use whiteboards::slides::cache::SlideCache;
 
@@ -93,6 +95,9 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Quotas", quotas::routes::endpoints()),
         tagged("Reactions", reactions::routes::endpoints()),
         tagged("Recordings", recordings::routes::endpoints()),
+        tagged("Recordings", recordings::playback::endpoints()),
+        tagged("Recordings", recordings::transcription::endpoints()),
+        tagged("Recordings", summaries::routes::endpoints()),
         tagged("Recordings", recordings::shares::endpoints()),
         tagged("Scheduling", scheduling::routes::endpoints()),
         tagged("Streams", streams::routes::endpoints()),
@@ -111,6 +116,8 @@ pub(crate) fn state(limits: Limits, whiteboards: Whiteboards) -> Extensions {
     state.insert(Arc::new(Guesses::new(limits.codes)));
     state.insert(Arc::new(Reactions::default()));
     state.insert(Arc::new(IndexCache::default()));
+    state.insert(Arc::new(recordings::demand::RecentRequests::default()));
+    state.insert(Arc::new(Playbacks::default()));
     state.insert(Arc::new(SlideCache::default()));
     state.insert(Arc::new(Downloads::default()));
     state.insert(Arc::new(whiteboards));

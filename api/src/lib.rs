@@ -5,6 +5,7 @@ mod archives;
 pub mod auth;
 pub mod balance;
 mod batching;
+mod cache;
 mod client_address;
 mod codes;
 pub mod features;

@@ -89,6 +89,12 @@ pub struct Settings {
     pub speech_recognition: bool,
     /// Whether this node's speech model works at the moment.
     pub speech_model_is_ready: Arc<dyn Fn() -> bool + Send + Sync>,
+    /// Whether recordings are transcribed afterwards.
+    pub transcribes: bool,
+    /// Whether recordings are summarised.
+    pub summarises: bool,
+    /// What these jobs send to other servers.
+    pub external_processing: Option<plenary_directory::model::ExternalProcessing>,
     /// The base URL of watch links, without a trailing slash, if a CDN serves them.
     pub cdn_url: Option<String>,
     /// The maximum number of running streams of a tenant.
@@ -139,6 +145,9 @@ impl Settings {
             storage_quota: StorageQuota::default(),
             speech_recognition: false,
             speech_model_is_ready: Arc::new(|| true),
+            transcribes: false,
+            summarises: false,
+            external_processing: None,
             cdn_url: None,
             tenant_streams: 20,
             receivers: ReceiverRules::default(),

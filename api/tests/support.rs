@@ -11,6 +11,7 @@ pub(crate) mod peers;
 pub(crate) mod recorder;
 pub(crate) mod socket;
 pub(crate) mod storage;
+pub(crate) mod text_jobs;
 pub(crate) mod unreliable;
 
 use std::collections::HashMap;
@@ -213,6 +214,8 @@ impl World {
             guest_tokens: true,
             turn: Some(turn),
             speech_recognition: true,
+            transcribes: true,
+            summarises: true,
             ..Settings::new(SECRET.to_vec(), Arc::new(keyring))
         };
         let (peers, storage) = (Arc::<FakePeers>::default(), Arc::<FakeStorage>::default());
@@ -327,7 +330,8 @@ impl World {
     pub(crate) async fn send(&self, request: Request<Body>) -> Answer {
         let (parts, body) = self.respond(request).await.into_parts();
         let bytes = to_bytes(body, 1 << 20).await.expect("a body");
-        let text = String::from_utf8(bytes.to_vec()).expect("a text");
+        let is_sound = parts.headers.get("content-type").is_some_and(|kind| kind.as_bytes().starts_with(b"audio/"));
+        let text = if is_sound { format!("{bytes:?}") } else { String::from_utf8(bytes.to_vec()).expect("a text") };
         Answer { status: parts.status, headers: parts.headers, text }
     }
 

@@ -379,7 +379,8 @@ groups:
       - alert: PlenaryJobsStuck
         expr: |
           max by (job, queue) (plenary_jobs_oldest_seconds{queue=~"composites|joining|mail"}) > 6 * 3600
-          or max by (job, queue) (plenary_jobs_oldest_seconds{queue!~"composites|joining|mail"}) > 1800
+          or max by (job, queue) (plenary_jobs_oldest_seconds{queue=~"transcripts|summaries"}) > 24 * 3600
+          or max by (job, queue) (plenary_jobs_oldest_seconds{queue!~"composites|joining|mail|transcripts|summaries"}) > 1800
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -33,7 +33,7 @@ pub(crate) use scalar::time;
 pub use sections::auth::{Auth, Claims, Issuer};
 pub use sections::bootstrap::Bootstrap;
 pub use sections::bucket::{Bucket, Role, RoleSource};
-pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Streaming, Webhooks};
+pub use sections::features::{Mail, OAuth, Recording, Retention, Speech, Streaming, Summary, Transcription, Webhooks};
 pub use sections::ldap::{GroupRole, Ldap, LdapAttributes};
 pub use sections::media::{Media, Turn};
 pub use sections::memory::Memory;
@@ -95,6 +95,10 @@ pub struct Config {
     pub streaming: Streaming,
     /// Live captions.
     pub speech: Speech,
+    /// Transcripts of recordings.
+    pub transcription: Transcription,
+    /// Summaries of recordings.
+    pub summary: Summary,
     /// Invitations and reminders.
     pub mail: Mail,
     /// Events for applications.
@@ -128,6 +132,8 @@ impl Default for Config {
             recording: Recording::default(),
             streaming: Streaming::default(),
             speech: Speech::default(),
+            transcription: Transcription::default(),
+            summary: Summary::default(),
             mail: Mail::default(),
             webhooks: Webhooks::default(),
             log: Log::default(),

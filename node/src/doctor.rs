@@ -30,6 +30,7 @@ mod load;
 mod machine;
 mod mail;
 mod media;
+mod model_servers;
 mod peers;
 mod probes;
 mod providers;
@@ -210,16 +211,17 @@ pub(crate) async fn examine_configuration(config: &Config) -> Vec<Finding> {
 
 /// Checks the machine and the configured services. Both are the same whether or not a node runs.
 async fn check_services(config: &Config, cluster: Uuid, now: Timestamp, trial_wait: Duration) -> Vec<Finding> {
-    let (turn, bucket, mail, ldap, providers, ffmpeg, disk) = join!(
+    let (turn, bucket, mail, ldap, providers, models, ffmpeg, disk) = join!(
         turn::check_servers(&config.turn, now),
         bucket::check(&config.storage.bucket, cluster),
         mail::check(&config.mail),
         ldap::check(&config.auth.ldap),
         providers::check(config, now),
+        model_servers::check(config),
         ffmpeg::check(config, trial_wait),
         within_timeout(machine::DISK, machine::check_disk(config)),
     );
-    let mut findings = [turn, bucket, mail, ldap, providers, ffmpeg, disk, machine::check_buffers()].concat();
+    let mut findings = [turn, bucket, mail, ldap, providers, models, ffmpeg, disk, machine::check_buffers()].concat();
     // Other servers may repeat a credential in their errors.
     let bucket = &config.storage.bucket;
     for secret in [&bucket.access_key, &bucket.secret.0, &bucket.session_token.0, &config.turn.secret.0] {

@@ -95,7 +95,8 @@ impl Node {
         parts.start_notifications(&mut tasks, &archives)?;
         parts.start_recorder(&mut tasks, &storage, &archives);
         #[cfg(feature = "speech")]
-        parts.start_captioner(&mut tasks);
+        parts.start_speech(&mut tasks, &storage, &archives)?;
+        parts.start_summaries(&mut tasks, &storage, &archives)?;
         parts.start_service_checks(&mut tasks);
         let keyring = parts.start_keyring(&mut tasks).await?;
         parts.start_backups(&mut tasks, &storage, &keyring);

@@ -14,7 +14,7 @@ from itertools import islice
 from pathlib import Path
 
 # The parts that don't open a page, send an email or export a whiteboard.
-WITHOUT_WEB_CLIENT = "count monitoring no-speech rustdoc scenarios scripts"
+WITHOUT_WEB_CLIENT = "count model-servers monitoring no-speech rustdoc scenarios scripts"
 
 # Patterns of files, and the only parts that read them; after `not`, the only parts that don't. The first match counts,
 # and `*` also matches slashes.
@@ -37,13 +37,15 @@ READERS = [
     ("tests/clients/*", "clients"),
     ("tests/count/*.json tests/count/*.py scripts/count", "count"),
     ("tests/export", "export"),
+    ("tests/model-servers/*", "model-servers"),
     ("tests/monitoring/*", "monitoring"),
     ("tests/programs/*", "programs"),
     ("tests/properties/* scripts/properties", "properties"),
     ("tests/providers/*", "providers active-directory"),
     ("tests/released/*", "released upgrade archives"),
     ("tests/scenarios/* scripts/local_cluster/test*.py", "scenarios"),
-    (".config/nextest.toml", "rust nodes ffmpeg"),
+    (".config/nextest.toml", "rust nodes ffmpeg model-servers"),
+    ("tests/full/main.rs tests/full/model_servers.rs", "rust nodes rustdoc model-servers"),
     ("tests/tests/* tests/full/*", "rust nodes rustdoc"),
     ("api/tests/* tests/count/*.rs", "rust rustdoc count"),
     ("node/src/*/tests/*.rs node/src/*/tests.rs", "rust rustdoc ffmpeg"),

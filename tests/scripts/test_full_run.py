@@ -3,7 +3,7 @@
 from checkout import ROOT, CheckoutTest
 
 BROWSER = ["browser/one.mjs", "browser/two.mjs"]
-UNITS = ["web", "rust", "nodes", "scenarios", "count", "ffmpeg", "active-directory", *BROWSER]
+UNITS = ["web", "rust", "nodes", "scenarios", "count", "ffmpeg", "model-servers", "active-directory", *BROWSER]
 
 
 class Resuming(CheckoutTest):
@@ -34,7 +34,9 @@ class Resuming(CheckoutTest):
             "tests/src/new.rs": product,
             "cluster/src/new/tests.rs": ["rust"],
             "node/src/features/streams/tests.rs": ["rust", "ffmpeg"],
-            ".config/nextest.toml": ["rust", "nodes", "ffmpeg"],
+            ".config/nextest.toml": ["rust", "nodes", "ffmpeg", "model-servers"],
+            "tests/model-servers/convert.py": ["model-servers"],
+            "tests/full/model_servers.rs": ["rust", "nodes", "model-servers"],
             "tests/providers/ldap.py": ["active-directory"],
             "api/client/src/new.ts": ["web", "rust", "nodes", "ffmpeg", "active-directory", *BROWSER],
             "api/client/src/new.test.ts": ["web"],

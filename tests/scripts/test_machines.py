@@ -37,6 +37,10 @@ class Machines(CheckoutTest):
         output = self.shell(". scripts/lib.sh; have() { false; }; need_ffmpeg 7", status=1)
         self.assertRegex(output, "error: missing: micromamba, which installs ffmpeg 7 .*https://")
 
+    def test_without_micromamba_the_model_servers_fail_with_the_way_out(self):
+        output = self.shell(". scripts/lib.sh; have() { false; }; need_model_servers", status=1)
+        self.assertRegex(output, "error: missing: micromamba, which installs whisper.cpp .*https://")
+
     def test_each_version_of_ffmpeg_is_installed_once_with_libx264(self):
         self.write("bin/micromamba", 'mkdir -p "$5/bin" && touch "$5/bin/ffmpeg" && echo "$8" >>installed')
         self.shell(". scripts/lib.sh; need_ffmpeg 7 8.1; need_ffmpeg 7")

@@ -2,11 +2,10 @@
 
 use plenary_model::{ParticipantId, Source};
 
+use crate::cuts::outside;
 use crate::index::Span;
 use crate::recording::{RecordingIndex, Track};
-
-/// Speech shorter than this counts as a remark, and does not change the active speaker.
-const REMARK_MS: u64 = 2_000;
+use crate::turns::Turn;
 
 /// A gap shorter than this does not end a screen share: some browsers send nothing while a screen is static.
 const STILL_SCREEN_MS: u64 = 15_000;
@@ -38,7 +37,7 @@ impl RecordingIndex {
         let tracks = self.tracks().iter().filter(|track| track.info.source.first() == Source::Screen);
         let shared = |track: &Track| {
             let participant = track.info.participant;
-            track.active().into_iter().map(move |span| Chapter { participant, span })
+            outside(&track.active(), &self.cuts).into_iter().map(move |span| Chapter { participant, span })
         };
         let mut screens: Vec<Chapter> = tracks.flat_map(shared).collect();
         screens.sort_by_key(|chapter| (chapter.span.start_ms, chapter.participant));
@@ -61,24 +60,15 @@ impl Track {
 /// Turns speech intervals, ordered by their start, into contiguous chapters that end at `end_ms`.
 fn in_turn(spoken: &[Chapter], end_ms: u64) -> Vec<Chapter> {
     let mut chapters: Vec<Chapter> = Vec::new();
-    // When the speaker of the last chapter stops speaking.
-    let mut until_ms = 0;
-    for Chapter { participant, span } in spoken.iter().copied() {
+    let mut turn = None;
+    for speech in spoken {
+        let Turn { participant, start_ms, .. } = *turn.insert(Turn::after(turn, *speech));
         match chapters.last_mut() {
-            Some(last) if last.participant == participant => until_ms = until_ms.max(span.end_ms),
-            Some(last) => {
-                let start_ms = span.start_ms.max(until_ms);
-                if span.end_ms.saturating_sub(start_ms) >= REMARK_MS {
-                    last.span.end_ms = start_ms;
-                    until_ms = span.end_ms;
-                    chapters.push(Chapter { participant, span: Span { start_ms, end_ms } });
-                }
-            }
-            None => {
-                until_ms = span.end_ms;
-                chapters.push(Chapter { participant, span: Span { start_ms: span.start_ms, end_ms } });
-            }
+            Some(last) if last.participant == participant => continue,
+            Some(last) => last.span.end_ms = start_ms,
+            None => {}
         }
+        chapters.push(Chapter { participant, span: Span { start_ms, end_ms } });
     }
     chapters
 }

@@ -4,7 +4,10 @@
 mod mp4;
 mod webm;
 
+use std::ops::Range;
+
 pub use webm::live;
+pub(crate) use webm::{PADDED_CLUSTER_HEADER, pad_cluster};
 
 use crate::codec::Codec;
 use crate::index::{Format, Fragment};
@@ -17,6 +20,9 @@ pub(crate) struct Sample {
     pub(crate) length: u32,
     pub(crate) keyframe: bool,
 }
+
+/// A frame in a stored fragment, and the position of its data there.
+pub(crate) type StoredSample = (Sample, Range<usize>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Container {
@@ -40,6 +46,26 @@ impl Container {
             Self::Mp4 => mp4::write_fragment(samples, data, out),
         }
         u32::try_from(out.len() - start).unwrap_or(u32::MAX)
+    }
+
+    /// The frames of a stored fragment that begins at this time, up to the first damaged one.
+    pub(crate) fn read_fragment(self, start_ms: u64, bytes: &[u8]) -> Vec<StoredSample> {
+        match self {
+            Self::WebM => webm::read_cluster(start_ms, bytes),
+            Self::Mp4 => mp4::read_fragment(start_ms, bytes).unwrap_or_default(),
+        }
+    }
+
+    /// A fragment with only the first frames of a stored one: its first bytes, and the stored bytes that follow them.
+    pub(crate) fn shorten(self, kept: &[StoredSample], number: u32, time_ms: u64) -> Option<(Vec<u8>, Range<usize>)> {
+        let data = kept.first()?.1.start..kept.last()?.1.end;
+        Some(match self {
+            Self::WebM => (webm::begin_cluster(u32::try_from(data.end).ok()?, time_ms), webm::CLUSTER_HEADER..data.end),
+            Self::Mp4 => {
+                let samples: Vec<Sample> = kept.iter().map(|(sample, _)| *sample).collect();
+                (mp4::fragment_header(number, time_ms, &samples, data.len()), data)
+            }
+        })
     }
 
     /// Builds the first bytes of a fragment, with its number and start time in the file.

@@ -63,6 +63,12 @@ impl TrackFile {
     }
 }
 
+impl From<Piece> for TrackFile {
+    fn from(piece: Piece) -> Self {
+        Self { pieces: vec![(piece.len(), piece)] }
+    }
+}
+
 impl Piece {
     fn len(&self) -> u64 {
         match self {

@@ -11,6 +11,9 @@
 use crate::codec::Codec;
 use crate::{av1, nal};
 
+/// Opus counts time in samples at 48 kHz.
+pub(crate) const SAMPLES_PER_MS: u64 = 48;
+
 /// A video frame, or the audio of one packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
@@ -27,6 +30,13 @@ pub struct Frame {
     pub data: Vec<u8>,
     /// The frame size and decoder configuration. Empty for video frames other than keyframes.
     pub setup: Setup,
+}
+
+impl Frame {
+    /// The duration of audio; 0 for video.
+    pub(crate) const fn audio_ms(&self) -> u64 {
+        self.audio_samples.div_ceil(SAMPLES_PER_MS)
+    }
 }
 
 /// The frame size and decoder configuration that a player needs before it can decode a keyframe.

@@ -250,6 +250,12 @@ pub(crate) fn seal(kind: &Kind, index: &impl Serialize, whiteboards: &[impl Seri
     out.extend(version.to_le_bytes());
 }
 
+/// The bytes before an index that [`seal`] wrote.
+pub(crate) fn before_index(bytes: &[u8]) -> Option<&[u8]> {
+    let (before, trailer) = bytes.split_last_chunk::<TRAILER>()?;
+    before.get(..before.len().checked_sub(u32::from_le_bytes(*trailer.first_chunk()?) as usize)?)
+}
+
 /// Reads an index that [`seal`] wrote. Forged lengths can't exhaust memory: serde reserves at most 1 MiB for a list
 /// before it has read the elements.
 pub(crate) fn open<T: DeserializeOwned, W: DeserializeOwned>(

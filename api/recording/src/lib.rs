@@ -12,6 +12,9 @@
 //! the duration and a seek index, followed by ranges of the parts, and can be played as soon as the last part is
 //! stored. The timeline of a [`Whiteboard`] is stored and read in the same way.
 //!
+//! Viewers get less than the tracks: the [`scenes`] say what is shown, a [`Clip`] has the video of that time, and [`Sound`]
+//! mixes the audio while it is read (`adr/0002-playback.md`).
+//!
 //! All times are milliseconds since the start of the recording. Missing media, such as that of a muted participant, is
 //! a gap on this timeline.
 //!
@@ -19,28 +22,39 @@
 
 mod av1;
 mod chapters;
+mod clip;
 mod codec;
 mod container;
+mod cuts;
 mod file;
 mod frame;
 mod index;
+mod inset;
 pub mod nal;
 mod part;
 mod recording;
+pub mod scenes;
 mod silence;
+mod sound;
 mod speech;
 #[cfg(test)]
 mod testing;
 pub mod thumbnail;
+mod turns;
 pub mod webvtt;
 mod whiteboard;
 
 pub use chapters::Chapter;
+pub use clip::Clip;
 pub use codec::Codec;
 pub use container::live;
+pub use cuts::without_cuts;
 pub use file::{Piece, TrackFile};
 pub use frame::{Frame, Setup};
 pub use index::{IndexError, PartIndex, Span, TrackInfo};
 pub use part::{PartWriter, without_participant};
 pub use recording::{RecordingIndex, Track};
+pub use sound::{Sound, SoundBlock};
+pub use speech::AudioFragment;
+pub use turns::SpeakerChanges;
 pub use whiteboard::{Whiteboard, WhiteboardWriter};

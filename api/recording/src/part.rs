@@ -6,7 +6,7 @@ use plenary_model::{ParticipantId, Source, WhiteboardId};
 
 use crate::codec::Codec;
 use crate::container::{Container, Sample};
-use crate::frame::Frame;
+use crate::frame::{Frame, SAMPLES_PER_MS};
 use crate::index::{Format, Fragment, GAP_MS, IndexError, PART, PartIndex, Span, Stream, TrackInfo, media, seal};
 use crate::whiteboard::{Section, WhiteboardWriter};
 use crate::{silence, speech};
@@ -19,9 +19,6 @@ const LARGEST_FRAGMENT: usize = 64 << 20;
 
 /// The assumed duration of the last frame before a gap, if earlier frames give no estimate (30 frames per second).
 const USUAL_FRAME_MS: u64 = 33;
-
-/// Opus counts time in samples at 48 kHz.
-const SAMPLES_PER_MS: u64 = 48;
 
 /// Collects the frames of all tracks for one part.
 #[derive(Debug)]
@@ -122,7 +119,7 @@ impl TrackWriter {
         if frame.keyframe {
             self.format.add(&frame.setup);
         }
-        let audio_ms = frame.audio_samples.div_ceil(SAMPLES_PER_MS);
+        let audio_ms = frame.audio_ms();
         if frame.speech && self.info.source.first() == Source::Microphone {
             speech::add(&mut self.speech, Span { start_ms: time_ms, end_ms: time_ms + audio_ms });
         }

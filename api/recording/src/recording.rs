@@ -1,12 +1,13 @@
 //! The index of a whole recording.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use plenary_model::ParticipantId;
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Codec;
-use crate::container::Container;
+use crate::container::{Container, StoredSample};
 use crate::file::{Piece, TrackFile};
 use crate::index::{Format, Fragment, GAP_MS, IndexError, PartIndex, RECORDING, Span, Stream, TrackInfo, open, seal};
 use crate::whiteboard::{Whiteboard, WhiteboardsBuilder};
@@ -20,11 +21,14 @@ const MAX_EMPTY_END_MS: u64 = 60_000;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Default)]
 pub struct RecordingIndex {
     /// The intervals that the parts cover, in order.
-    parts: Vec<Span>,
-    tracks: Vec<Track>,
+    pub(crate) parts: Vec<Span>,
+    pub(crate) tracks: Vec<Track>,
     /// Stored after the other fields; see [`seal`].
     #[serde(skip)]
-    whiteboards: Vec<Whiteboard>,
+    pub(crate) whiteboards: Vec<Whiteboard>,
+    /// See [`Self::cuts`]. They are not stored.
+    #[serde(skip)]
+    pub(crate) cuts: Vec<Span>,
 }
 
 /// A track of a recording. If a participant used several codecs for one source, there is a track for each codec.
@@ -35,16 +39,28 @@ pub struct Track {
     pub span: Span,
     /// The intervals in which the participant spoke; empty unless the source is a microphone.
     pub speech: Vec<Span>,
-    format: Format,
-    locations: Vec<FragmentLocation>,
+    pub(crate) format: Format,
+    pub(crate) locations: Vec<FragmentLocation>,
 }
 
 /// The location of a fragment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-struct FragmentLocation {
+pub(crate) struct FragmentLocation {
     part: u32,
     offset: u64,
-    fragment: Fragment,
+    pub(crate) fragment: Fragment,
+}
+
+impl FragmentLocation {
+    /// The stored fragment.
+    pub(crate) fn piece(&self) -> Piece {
+        self.section(0..u64::from(self.fragment.length))
+    }
+
+    fn section(&self, bytes: Range<u64>) -> Piece {
+        let range = self.offset.saturating_add(bytes.start)..self.offset.saturating_add(bytes.end);
+        Piece::Part { number: self.part, range }
+    }
 }
 
 impl RecordingIndex {
@@ -87,6 +103,12 @@ impl RecordingIndex {
     /// When it is damaged.
     pub fn decode(bytes: &[u8]) -> Result<Self, IndexError> {
         open(&RECORDING, bytes).map(|(index, whiteboards): (Self, _)| Self { whiteboards, ..index })
+    }
+
+    /// What precedes the index in a stored object. No release's [`Self::decode`] reads it.
+    #[must_use]
+    pub fn preamble(bytes: &[u8]) -> &[u8] {
+        crate::index::before_index(bytes).unwrap_or_default()
     }
 
     /// The bytes to store.
@@ -162,6 +184,13 @@ impl Track {
         (self.format.width, self.format.height)
     }
 
+    /// The average number of frames per second, rounded down.
+    #[must_use]
+    pub fn frame_rate(&self) -> u64 {
+        let frames: u64 = self.locations.iter().map(|location| u64::from(location.fragment.frames)).sum();
+        frames * 1_000 / self.span.duration_ms().max(1)
+    }
+
     /// The name of the track's file, which is unique in the recording, such as `participant_…-camera-vp8.webm`.
     #[must_use]
     pub fn file_name(&self) -> String {
@@ -201,7 +230,12 @@ impl Track {
         } else {
             self.locations[..before].iter().rposition(is_key).unwrap_or(0)
         };
-        let locations = self.locations[start..end].to_vec();
+        self.excerpt(start..end)
+    }
+
+    /// The section of the track that has these of its fragments, if there are any.
+    pub(crate) fn excerpt(&self, fragments: Range<usize>) -> Option<Self> {
+        let locations = self.locations[fragments].to_vec();
         let start_ms = locations.first()?.fragment.start_ms;
         let end_ms = locations.iter().map(|location| location.fragment.end_ms()).max()?;
         let span = Span { start_ms, end_ms };
@@ -211,8 +245,23 @@ impl Track {
     /// The file with the whole track. It begins with the first frame: its time 0 is the start of [`Track::span`].
     #[must_use]
     pub fn file(&self) -> TrackFile {
+        self.file_of(self.chunks())
+    }
+
+    /// Like [`Self::file`], with only these frames of the last fragment.
+    pub(crate) fn shortened_file(&self, kept: &[StoredSample]) -> Option<TrackFile> {
+        let mut chunks = self.chunks();
+        let number = u32::try_from(chunks.len()).ok()?;
+        let (Chunk { time_ms, fragment, content }, (last, _)) = (chunks.last_mut()?, kept.last()?);
+        let (begins, rest) = Container::of(self.codec()).shorten(kept, number, *time_ms)?;
+        fragment.length = u32::try_from(begins.len() + rest.len()).ok()?;
+        fragment.duration_ms = u32::try_from(last.time_ms - fragment.start_ms).ok()? + last.duration_ms;
+        *content = Content::Shortened(begins, self.locations.last()?.section(rest.start as u64..rest.end as u64));
+        Some(self.file_of(chunks))
+    }
+
+    fn file_of(&self, chunks: Vec<Chunk>) -> TrackFile {
         let container = Container::of(self.codec());
-        let chunks = self.chunks();
         let fragments: Vec<(u64, Fragment)> = chunks.iter().map(|chunk| (chunk.time_ms, chunk.fragment)).collect();
         let mut file = TrackFile::default();
         file.push(Piece::Bytes(container.header(&self.format, &fragments).unwrap_or_default()));
@@ -220,10 +269,13 @@ impl Track {
             match content {
                 Content::Stored(location) => {
                     let begins = container.begin_fragment(&fragment, number, time_ms);
-                    let at = |bytes| location.offset.saturating_add(bytes);
-                    let range = at(begins.len() as u64)..at(u64::from(fragment.length));
+                    let rest = location.section(begins.len() as u64..u64::from(fragment.length));
                     file.push(Piece::Bytes(begins));
-                    file.push(Piece::Part { number: location.part, range });
+                    file.push(rest);
+                }
+                Content::Shortened(begins, rest) => {
+                    file.push(Piece::Bytes(begins));
+                    file.push(rest);
                 }
                 Content::Silence(bytes) => file.push(Piece::Bytes(bytes)),
             }
@@ -267,6 +319,7 @@ struct Chunk {
 
 enum Content {
     Stored(FragmentLocation),
+    Shortened(Vec<u8>, Piece),
     Silence(Vec<u8>),
 }
 

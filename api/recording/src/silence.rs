@@ -6,7 +6,7 @@
 use crate::container::Sample;
 
 /// 20 ms of silence (RFC 6716 §3.1): configuration 31 (CELT, 20 ms), mono, one frame with the silence flag set.
-const PACKET: [u8; 3] = [0xf8, 0xff, 0xfe];
+pub(crate) const PACKET: [u8; 3] = [0xf8, 0xff, 0xfe];
 
 const PACKET_MS: u32 = 20;
 

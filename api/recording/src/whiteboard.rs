@@ -52,6 +52,11 @@ impl WhiteboardWriter {
         self.sections.entry(whiteboard).or_default().push(people, line);
     }
 
+    #[must_use]
+    pub const fn is_shown(&self) -> bool {
+        self.shown.is_some()
+    }
+
     /// Whether there is nothing to store.
     #[must_use]
     pub fn is_empty(&self) -> bool {
@@ -119,13 +124,23 @@ impl WhiteboardStream {
         part: &[u8],
         copy: &mut Vec<u8>,
     ) -> Result<Self, IndexError> {
+        self.copy_where(|people, _| !people.contains(&participant), part, copy)
+    }
+
+    /// Like [`Self::copy_without`], with the lines for which `keeps` holds. It gets each line with its people.
+    pub(crate) fn copy_where(
+        self,
+        keeps: impl Fn(&[ParticipantId], &[u8]) -> bool,
+        part: &[u8],
+        copy: &mut Vec<u8>,
+    ) -> Result<Self, IndexError> {
         let mut rest = self.lines(part).ok_or(IndexError::Damaged)?;
         let mut section = Section { shown: self.shown, ..Section::default() };
         for Run { people, length } in self.runs {
             let split = usize::try_from(length).ok().and_then(|length| rest.split_at_checked(length));
             let (lines, after) = split.ok_or(IndexError::Damaged)?;
-            if !people.contains(&participant) {
-                section.push(&people, lines);
+            for line in lines.split_inclusive(|byte| *byte == b'\n').filter(|line| keeps(&people, line)) {
+                section.push(&people, line);
             }
             rest = after;
         }

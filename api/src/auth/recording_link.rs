@@ -1,5 +1,7 @@
 //! Signed links to recording files for media players and downloads, which need no other token. Each is valid for one
-//! person, one file and five minutes. It contains no personal data, since URLs are widely logged.
+//! person, one file and, except for platforms, five minutes. It contains no personal data, since URLs are widely logged.
+
+use std::time::Duration;
 
 use plenary_directory::model::{MeetingId, RecordingId, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -22,7 +24,17 @@ pub(crate) struct RecordingLink {
 impl Tokens {
     /// Issues the key of a link.
     pub(crate) fn issue_recording_link(&self, link: &RecordingLink, now: Timestamp) -> Result<String, TokenError> {
-        self.sign(Kind::RecordingLink, link, Some(expiry(now, LIFETIME)))
+        self.issue_recording_link_for(link, now, LIFETIME)
+    }
+
+    /// For a learning platform, which keeps a thumbnail's or a text track's link for longer.
+    pub(crate) fn issue_recording_link_for(
+        &self,
+        link: &RecordingLink,
+        now: Timestamp,
+        lifetime: Duration,
+    ) -> Result<String, TokenError> {
+        self.sign(Kind::RecordingLink, link, Some(expiry(now, lifetime)))
     }
 
     pub(crate) fn verify_recording_link(&self, key: &str) -> Result<RecordingLink, TokenError> {

@@ -8,7 +8,8 @@ use std::time::Duration;
 
 use plenary_directory::directory::Written;
 use plenary_directory::model::{
-    ApiKey, LinkGrant, MeetingId, NameSource, ParticipantId, Recording, Right, Role, Timestamp, UserId, UserKind,
+    ApiKey, LinkGrant, MeetingId, NameSource, Participant, ParticipantId, Recording, Right, Role, Timestamp, UserId,
+    UserKind,
 };
 use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection};
 use schemars::JsonSchema;
@@ -17,10 +18,12 @@ use url::Url;
 use uuid::Uuid;
 
 use crate::app::App;
+use crate::auth::RecordingLink;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::credential::{Credential, End};
 use crate::auth::join_link::LinkToken;
 use crate::auth::playback_link::{Instructor, PlaybackLink};
+use crate::auth::recordings::Watcher;
 use crate::auth::{User, expiry};
 use crate::client_address::ClientAddress;
 use crate::features::participants::join::MAX_NAME_LENGTH;
@@ -149,6 +152,31 @@ impl Integration {
         Ok(JoinLink { url, token, expires_at, user_id, participant_id })
     }
 
+    /// A join link for a host of a meeting that may have ended, which opens the page of one of its recordings.
+    pub(crate) fn host_url(
+        &self,
+        app: &App,
+        site: &Site,
+        recording: &Recording,
+        user: &UserId,
+    ) -> Result<String, Problem> {
+        let (state, meeting) = (app.directory().read_local(), recording.meeting);
+        let is_host = |one: &&Participant| one.link.is_some() && Watcher::Participant(one.id).sees_all(&state, meeting);
+        let host = state.participant_of(meeting, user).filter(is_host).ok_or_else(|| {
+            Problem::new(Code::AccessDenied, "only the hosts of its meeting can edit a recording: ask one of them")
+        })?;
+        let link = LinkToken {
+            meeting,
+            participant: host.id,
+            key: self.key.id,
+            revision: state.revision(),
+            return_url: None,
+            is_session: false,
+            exp: expiry(app.services.clock.now(), LINK_LIFETIME),
+        };
+        Ok(format!("{}#link={}", page_url(app, site, meeting, recording.id), app.tokens.issue_join_link(&link)?))
+    }
+
     /// The user with the application's `id`, unless they are disabled or blocked.
     fn user_for(&self, app: &App, meeting: MeetingId, id: &str) -> Result<UserId, Problem> {
         let message = "the user's id must have 1 to 200 printable bytes";
@@ -182,6 +210,18 @@ impl Integration {
         let token = app.tokens.issue_playback_link(&link).expect("HMAC signs any claims");
         format!("{}#share={LINK_PREFIX}{token}", page_url(app, site, recording.meeting, recording.id))
     }
+}
+
+/// A link to one `route` below a recording, such as its thumbnail, that works while the platform's users may play it.
+/// Unlike the player's link, it can be in a page's markup and in logs.
+pub(crate) fn preview_url(app: &App, site: &Site, &Recording { meeting, id, .. }: &Recording, route: &str) -> String {
+    let watcher = Watcher::Platform { recording: id, is_host: false, holder: None };
+    let link = RecordingLink { meeting, recording: id, file: route.to_owned(), watcher };
+    let key = app.tokens.issue_recording_link_for(&link, app.services.clock.now(), SESSION_LIFETIME);
+    site.link(
+        app,
+        &format!("/api/meeting/{meeting}/recordings/{id}/{route}?key={}", key.expect("HMAC signs any claims")),
+    )
 }
 
 /// A URL that a page can link to without running a script.

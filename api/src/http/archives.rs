@@ -54,8 +54,13 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         ["questions", "{question_id}", ..] => id(item).map(Need::question),
         ["whiteboards", "{whiteboard_id}", "slides", ..] => id(item).map(Need::images),
         ["whiteboards", "{whiteboard_id}", ..] => id(item).map(Need::Whiteboard),
-        // A share can be withdrawn while the storage is down. A thumbnail is part of the composite video.
-        ["recordings", "{recording_id}", "share" | "access" | "thumbnail"] => None,
+        // A share can be withdrawn while the storage is down. Thumbnails and playback read only media.
+        ["recordings", "{recording_id}", "share" | "access" | "thumbnail" | "playback", ..] => None,
+        ["recordings", "{recording_id}", "summary"] => id(item).map(Need::summary),
+        ["recordings", "search"] => {
+            let only = parameter(query, |fields| fields.id("recording_id", "recording"));
+            Some(only.map_or(Need::All(Captions), Need::transcript))
+        }
         ["recordings", "{recording_id}", "files", _] => match file.rsplit_once('.') {
             Some((name, "svg" | "excalidraw")) => id(name).map(Need::Whiteboard),
             Some((_, "txt" | "json" | "vtt")) => id(item).map(|recording| Need::Recorded(recording, None)),

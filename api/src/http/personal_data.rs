@@ -14,6 +14,8 @@ pub(crate) struct Subject<'a> {
     pub(crate) users: &'a [UserId],
     /// False if an administrator gets the export, which then has nothing private.
     pub(crate) is_own: bool,
+    /// Unlike `is_own`, this does not depend on the id under which the content was made.
+    pub(crate) is_for_administrator: bool,
 }
 
 impl Subject<'_> {

@@ -15,6 +15,7 @@ mod recordings;
 mod unknown_secrets;
 mod xml;
 
+use axum::Json;
 use axum::body::Body;
 use axum::extract::Request;
 use axum::http::header::ACCEPT;
@@ -31,6 +32,8 @@ use call::{Call, Unverified};
 use failure::Failure;
 use unknown_secrets::UnknownSecrets;
 use xml::Xml;
+
+const TEXT_TRACKS: &str = "getRecordingTextTracks";
 
 #[expect(clippy::disallowed_methods, reason = "every call but the version needs the checksum of a shared secret")]
 pub(crate) fn routes() -> Router<App> {
@@ -55,6 +58,7 @@ async fn serve(
     match Box::pin(answer(app, site, address, &name, &unknown, request)).await {
         Ok(response) => response,
         Err(failure) if is_browser => failure.page(),
+        Err(failure) if name == TEXT_TRACKS => failure.json(),
         Err(failure) => failure.into_response(),
     }
 }
@@ -87,6 +91,7 @@ async fn carry_out(call: Call, name: &str, address: ClientAddress, body: Body) -
         "end" => meetings::end(&call).await?,
         "insertDocument" => documents::insert(&call, body).await?,
         "getRecordings" => recordings::list(call).await?,
+        TEXT_TRACKS => return Ok(Json(recordings::text_tracks(&call).await?).into_response()),
         "publishRecordings" => recordings::publish(&call).await?,
         "updateRecordings" => recordings::update(&call).await?,
         "deleteRecordings" => recordings::delete(&call).await?,

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! platform ─► /lti/login ─► platform ─► /lti/launch ─► /lti ─► a join link
-//!              └ /lti/start                             └ /lti/finish, /lti/room, /lti/running, /lti/join, /lti/publish
+//!              └ /lti/start                             └ /lti/finish, /lti/room, /lti/running, /lti/join, …
 //! ```
 //!
 //! The upper row has the pages, and the lower one their requests. Only the web client makes these, so they are not part
@@ -39,5 +39,6 @@ pub(crate) fn routes() -> Router<App> {
         .route("/lti/running", get(room::is_running))
         .route("/lti/join", post(room::join))
         .route("/lti/publish", post(room::publish))
+        .route("/lti/edit", post(room::edit))
         .layer((DefaultBodyLimit::max(BODY_MAX), Extension(PlatformKeys::default())))
 }

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::platform::{Person, Platform, TEACHER, Xml};
 use crate::support::Answer;
 use crate::support::campus::{as_admin, succeed};
+use crate::support::recorder::join_parts;
 
 #[tokio::test]
 async fn a_meeting_has_one_recording_with_its_own_id_in_a_format_that_students_see() {
@@ -108,6 +109,35 @@ async fn a_playback_link_never_gives_the_separate_tracks() {
     as_admin(lms.world(), "PUT", &format!("{path}/access"), json!({"access": "tracks"})).await;
     assert_ne!(as_admin(lms.world(), "GET", &path, Value::Null).await["tracks"], json!([]));
     assert_eq!(succeed(lms.world(), "GET", &path, Some(secret), Value::Null).await["tracks"], json!([]));
+}
+
+#[tokio::test]
+async fn a_published_recording_has_a_preview_and_its_transcript_as_a_text_track() {
+    let lms = Platform::new().await;
+    let (id, teacher) = (lms.create("record=true").await, lms.enter(TEACHER).await);
+    let recorder = lms.start_recording(&teacher).await;
+    lms.rest(&teacher, "POST", "captions", json!({"captions": [{"text": "Guten Tag", "language": "de"}]})).await;
+    lms.end().await;
+    recorder.finish_with_thumbnail(&teacher.id, b"a picture").await;
+    join_parts(lms.world()).await;
+    assert_eq!(lms.world().archive().await, 1);
+    let text_tracks =
+        async |id: &str| lms.get(&lms.url("getRecordingTextTracks", &format!("recordID={id}"))).await.json();
+    let track = text_tracks(&id).await["response"]["tracks"][0].clone();
+    assert_eq!([&track["kind"], &track["lang"]], ["captions", "de"]);
+    let preview = lms.call("getRecordings", "").await.recorded("playback/format/preview/images/image").to_owned();
+    let (subtitles, read) =
+        (track["href"].as_str().unwrap(), async |url: &str| lms.get(&url[url.find("/api/").unwrap()..]).await);
+    lms.wait(60).await;
+    assert_eq!(read(&preview).await.text, "a picture");
+    assert!(read(subtitles).await.text.contains("Guten Tag"));
+    for other in ["files/recording.mp4", "playback/sound.webm", "subtitles"] {
+        assert_eq!(read(&preview.replace("thumbnail", other)).await.status, 401, "{other}");
+    }
+    lms.call("publishRecordings", &format!("recordID={id}&publish=false")).await;
+    assert_eq!([read(&preview).await.status, read(subtitles).await.status], [404, 404]);
+    assert_eq!(text_tracks(&id).await["response"]["tracks"], json!([]));
+    assert_eq!(text_tracks("unknown").await["response"]["messageKey"], "notFound");
 }
 
 #[tokio::test]

@@ -1,8 +1,12 @@
 //! Recordings in the REST API: consent, access rights and related data.
 
 mod access;
+mod demand;
+mod edits;
 mod guests;
+mod playback;
 mod shares;
+mod texts;
 
 use axum::body::{Body, to_bytes};
 use axum::http::StatusCode;

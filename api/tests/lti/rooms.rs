@@ -128,6 +128,24 @@ async fn learners_play_the_published_recordings_also_after_archiving() {
 }
 
 #[tokio::test]
+async fn an_instructor_who_hosted_edits_the_recording_also_after_archiving() {
+    let campus = Campus::new().await;
+    let (instructor, learner) = (campus.page(&ada()).await, campus.page(&ben()).await);
+    let colleague = campus.page(&merged(ada(), &json!({"sub": "cyd"}))).await;
+    let body = json!({"recording_id": campus.record(&campus.join(&instructor).await, json!({})).await});
+    assert_eq!(campus.world.archive().await, 1);
+    let edit = async |page| campus.world.ask("POST", "/lti/edit", Some(page), Some(&body)).await;
+    assert_refused(&edit(&learner).await, 403, "only instructors");
+    assert_refused(&edit(&colleague).await, 403, "only the hosts");
+    let url = text(&edit(&instructor).await, "url");
+    let (path, token) = url.split_once("/m/").unwrap().1.split_once("#link=").unwrap();
+    let title = json!({"title": "Groups"});
+    let answer = campus.world.ask("PATCH", &format!("/api/meeting/{path}"), Some(token), Some(&title)).await;
+    assert!(answer.status.is_success(), "{}", answer.text);
+    assert_eq!(campus.room(&learner).await["recordings"][0]["title"], "Groups");
+}
+
+#[tokio::test]
 async fn the_recording_of_a_breakout_room_is_not_for_the_course() {
     let campus = Campus::new().await;
     let (instructor, learner) = (campus.page(&ada()).await, campus.page(&ben()).await);

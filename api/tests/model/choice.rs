@@ -2,7 +2,7 @@
 
 use fastrand::Rng;
 
-use super::facts::{Content, Facts, Kind, Limit, Meeting, Person, Policy, Rights, Secret, Status, Via};
+use super::facts::{Beginning, Content, Facts, Kind, Limit, Meeting, Person, Policy, Rights, Secret, Status, Via};
 use super::steps::Step;
 use crate::support::campus::{RIGHTS, strictest_settings};
 
@@ -83,6 +83,9 @@ fn of_meeting(facts: &Facts) -> Vec<Candidate> {
     let (meeting, is_room) = (facts.meeting(), facts.kind == Kind::PersonalRoom);
     let (call, is_live, has_ended) = (&meeting.call, meeting.status == Status::Live, meeting.status == Status::Ended);
     let (has_host, recording) = (call.present.contains(&facts.creator()), meeting.all(Content::Recordings).next_back());
+    // A platform's links to tracks are followed as credentials, and a cut would end them.
+    let beginning = recording.and_then(|(_, one)| one.beginning).filter(|_| !facts.kind.is_platform());
+    let summary = recording.and_then(|(_, one)| one.summary);
     let mut steps = vec![
         (Step::Rename, 6, !meeting.invited.is_empty() || !is_room && !facts.gone.is_empty()),
         (Step::Start, 80, !is_live && (is_room || !has_ended)),
@@ -90,6 +93,10 @@ fn of_meeting(facts: &Facts) -> Vec<Candidate> {
         (Step::Record, 20, has_host && !meeting.has(Limit::NoRecording)),
         (Step::Unshare, 3, recording.is_some_and(|(_, one)| facts.is_shared(one))),
         (Step::Withhold, 3, recording.is_some()),
+        (Step::SetCut(beginning != Some(Beginning::Cut)), 6, beginning.is_some()),
+        (Step::Purge, 3, beginning == Some(Beginning::Cut)),
+        (Step::ReleaseSummary(summary.is_some_and(|one| !one.is_released)), 4, summary.is_some()),
+        (Step::EditSummary, 3, summary.is_some()),
         (Step::StartStream, 4, is_live && call.stream.is_none()),
         (Step::StopStream, 2, call.stream.is_some()),
         (Step::End, 16, is_live),

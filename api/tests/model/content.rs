@@ -97,6 +97,10 @@ pub(crate) fn describe(kind: Content) -> Description {
         Content::Recordings => {
             Description { readers: Readers::Playback, source: Source::Recorder, parameter: Some("recording_id") }
         }
+        // `Item::gist` follows it with its recording.
+        Content::Summaries => gathered(Readers::Playback, None, |state, who| {
+            state.recordings(who.meeting).any(|one| state.summary(one).is_some())
+        }),
         Content::Stays => gathered(Readers::Nobody, None, |state, who| !state.stays_of(who).is_empty()),
         Content::Consents => gathered(Readers::ActingHosts, Some("/recordings/consents"), |state, who| {
             state.consent(who.meeting, who.id).is_some()

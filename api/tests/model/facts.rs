@@ -5,7 +5,7 @@ mod people;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use self::meetings::{Deck, Item, Limit, Meeting, Status, Via, device_id};
+pub(crate) use self::meetings::{Beginning, Deck, Item, Limit, Meeting, Status, Summary, Via, device_id};
 pub(crate) use self::people::{Credential, Person, Playback, Secret};
 pub(crate) use super::content::Content;
 
@@ -135,6 +135,8 @@ impl Facts {
             occurrence: *occurrence,
             is_in_breakout,
             is_for_hosts: false,
+            beginning: None,
+            summary: None,
             is_private: false,
             webhooks: webhooks.filter(|one| self.is_valid(one)).map(|one| one.text.clone()).collect(),
             witnesses: call

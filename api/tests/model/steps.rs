@@ -109,10 +109,15 @@ pub(crate) enum Step {
     Draw(Person),
     /// In a platform's room, this also ends the meeting.
     Record,
-    /// This step and the next two concern the latest recording.
+    /// This step and the next six concern the latest recording.
     Share(Person),
     Unshare,
     Withhold,
+    /// Cuts its beginning, or undoes that.
+    SetCut(bool),
+    Purge,
+    ReleaseSummary(bool),
+    EditSummary,
     /// This step and the next two go through the platform.
     ListRecordings(Person),
     SetPublished(bool),
@@ -243,6 +248,10 @@ impl School {
             Step::Share(who) => self.share(who).await,
             Step::Unshare => self.unshare().await,
             Step::Withhold => self.withhold().await,
+            Step::SetCut(cuts) => self.set_cut(cuts).await,
+            Step::ReleaseSummary(is_released) => self.release_summary(is_released).await,
+            Step::EditSummary => self.edit_summary().await,
+            Step::Purge => self.purge().await,
             Step::ListRecordings(who) => self.list_recordings(who).await,
             Step::SetPublished(publishes) => self.set_published(publishes).await,
             Step::Protect => self.protect().await,

@@ -71,6 +71,16 @@ tours! {
         AddTarget(Member), Demote(Member), Withhold, Share(Host), Unshare, MakeWatchLink(Host), RemoveTargets,
         StopStream, Revoke(Host), Publish, Record, Share(Host), Search(Admin),
     ];
+    what_is_cut_reaches_only_hosts in Single: [
+        Start, Join(Member, Page), Join(Guest, Page), Join(External, Page), Promote(External), Record, Share(Host),
+        SetCut(true), Search(Member), Search(External), SetCut(false), Search(Guest), SetCut(true), Demote(External), End,
+        Archive, Search(External), Purge, SetCut(false), Search(Host), Search(Admin),
+    ];
+    a_summary_reaches_others_only_while_it_is_released in Series: [
+        Start, Join(Member, Page), Join(Guest, Page), Record, Share(Host), Search(Member), ReleaseSummary(true), Search(Guest),
+        EditSummary, SetCut(true), Search(Member), End, Archive, ReleaseSummary(true), Search(Member), Search(Stranger), Purge,
+        Archive, Search(Host), Withhold, Search(Member), Search(Admin),
+    ];
     a_breakout_room_has_its_own_chat in Single: [
         Start, Join(Member, Page), Join(Guest, Page), PermitCaptions(Guest), ForbidCaptions(Guest),
         OpenBreakout(Member), Write(Member), Search(Guest), Distribute, LeaveBreakout(Member), Write(Guest),

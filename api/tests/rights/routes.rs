@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::CALLERS;
 use super::scene::{OCCURRENCE, Phases, SLIDE_FORM, SLIDE_QUERY, Scene, Setting, http_token};
 use super::table::{Cells, Table, declared_body};
+use crate::support::text_jobs::TextJobs;
 use crate::support::{Answer, World, offer};
 
 /// Finds the paths of the pages and probes by scanning the source code in `folder` for routes.
@@ -204,9 +205,10 @@ async fn send(world: &World, scene: &Scene, target: &Target, method: &str, path:
     let path = path.replace("/{participant}/{session}", "/{session}").replace("{meeting_id}", &scene.meeting);
     let whom = if path.contains("/blocked/") { "blocked" } else { "attendee" };
     let path = path.replace("{participant_id}", scene.participant(whom)).replace("{occurrence_id}", OCCURRENCE);
+    let path = path.replace("playback/{file_name}", "playback/sound.webm").replace("ings/search", "ings/search?q=a");
     let path = path.replace("{reaction}", "%F0%9F%91%8D").replace("{file_name}", "chat.txt");
     let path = path.replace("{secret}/{file}", "{secret}/status.json");
-    let path = path.replace("{delivery_id}", &target.delivery);
+    let path = path.replace("{delivery_id}", &target.item).replace("{line_id}", &target.item);
     let path = path.replace("{page}", &format!("2{}", if method == "put" { SLIDE_QUERY } else { "" }));
     let path = match (path.find('{'), path.find('}')) {
         (Some(start), Some(end)) => format!("{}{}{}", &path[..start], target.id, &path[end + 1..]),
@@ -232,8 +234,8 @@ struct Target {
     id: String,
     /// The secret of an invitation or a calendar feed.
     secret: String,
-    /// The id of an event for a webhook.
-    delivery: String,
+    /// The id of an event for a webhook, or of a line of a transcript.
+    item: String,
 }
 
 impl Target {
@@ -263,7 +265,7 @@ impl Target {
                 let webhook = post("/api/webhooks", json!({"url": "https://app.example/"})).await.json();
                 target.id = text(&webhook["data"]["id"]);
                 let test = post(&format!("/api/webhooks/{}/test", target.id), json!({})).await.json();
-                target.delivery = text(&test["data"]["id"]);
+                target.item = text(&test["data"]["id"]);
             }
             ("delete", "/api/auth/invitations/{invitation_id}" | "/api/accounts/{user_id}")
             | ("patch", "/api/accounts/{user_id}")
@@ -302,7 +304,21 @@ impl Target {
                 location.rsplit_once(&format!("{}/", scene.meeting)).unwrap().1.clone_into(&mut target.id);
             }
             (_, path) if path.contains("/{recording_id}") => {
+                if path.ends_with("/{line_id}") {
+                    scene.ask(world, "host", "POST", "recordings/consent", json!({"consent": true})).await;
+                }
                 target.id = scene.record(world).await;
+                let jobs = TextJobs {
+                    world,
+                    meeting: &scene.meeting,
+                    recording: &target.id,
+                    speaker: scene.participant("host"),
+                };
+                if path.ends_with("/{line_id}") {
+                    target.item = jobs.transcribe("Hello", 0).await;
+                } else if path.ends_with("/summary") {
+                    jobs.summarise(&[("A greeting", 0)]).await;
+                }
             }
             (_, path) if path.ends_with("/stage") => {
                 let invitation = format!("participants/{}/stage-invitation", scene.participant("attendee"));

@@ -1,7 +1,8 @@
 //! Stores recordings as the recorder of a node does.
 
 use axum::body::Bytes;
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use plenary_api::features::recordings::{StoredParts, cuts_of, encode_index};
 use plenary_api::features::whiteboards::timeline::Follower;
 use plenary_api::ports::storage::Storage as _;
 use plenary_directory::directory::{Directory as _, Written};
@@ -11,7 +12,7 @@ use plenary_directory::model::{
 };
 use plenary_directory::state::{Command, JoinedParts, RecordingCommand};
 use plenary_recording::{
-    Codec, Frame, PartIndex, PartWriter, RecordingIndex, Setup, TrackInfo, WhiteboardWriter, thumbnail,
+    Codec, Frame, PartIndex, PartWriter, RecordingIndex, Setup, TrackInfo, WhiteboardWriter, thumbnail, without_cuts,
 };
 use uuid::Uuid;
 
@@ -29,6 +30,7 @@ pub(crate) struct Recorder<'w> {
     meeting: MeetingId,
     recording: RecordingId,
     epoch: u64,
+    composes_on_demand: bool,
 }
 
 impl<'w> Recorder<'w> {
@@ -40,7 +42,7 @@ impl<'w> Recorder<'w> {
     async fn assign(world: &'w World, meeting: MeetingId, recording: RecordingId) -> Self {
         let assign = RecordingCommand::Assign { meeting, recording, expected: None, node: NodeId::new(1) };
         let epoch = propose(world, meeting, assign).await.revision;
-        Self { world, meeting, recording, epoch }
+        Self { world, meeting, recording, epoch, composes_on_demand: false }
     }
 
     /// Records six seconds of speech, ends the recording, and makes it playable.
@@ -57,6 +59,40 @@ impl<'w> Recorder<'w> {
         self.stop().await;
         self.publish(parts, &[]).await;
         self.compose().await;
+    }
+
+    /// Like `finish`, on a cluster that creates the composite video only on demand.
+    pub(crate) async fn finish_on_demand(self, speaker: &str) {
+        let parts = vec![self.record(speaker, 0).await];
+        self.stop().await;
+        Self { composes_on_demand: true, ..self }.publish(parts, &[]).await;
+    }
+
+    /// Makes a recording playable again that is being processed, without its deleted cuts.
+    pub(crate) async fn finish_again(self) {
+        let (Self { world, meeting, recording, epoch, .. }, mut parts) = (&self, Vec::new());
+        let (state, (meeting, recording, epoch)) = (world.directory.read_local(), (*meeting, *recording, *epoch));
+        let record = state.recording(meeting, recording).expect("it exists");
+        for (number, part) in state.parts(record) {
+            let object = state.object(meeting, part.file).expect("a stored part").clone();
+            let content = world.storage.read(object, part.in_object(0..part.size)).await.expect("a readable part");
+            let content = content.try_collect::<Vec<Bytes>>().await.expect("a readable part").concat();
+            let changed = without_cuts(&cuts_of(record, false), |_, _| true, &content).expect("a part");
+            // An unchanged part must leave its joined object too.
+            let (rest, index) =
+                changed.unwrap_or_else(|| (content.clone(), PartIndex::decode(&content).expect("an index")));
+            let (file, object) = self.store(rest).await;
+            parts.push((number, object.size, index));
+            let part = Some((RecordedPart { file, ..*part }, object.into()));
+            self.propose(RecordingCommand::ReplacePart { meeting, recording, epoch, number, part }).await;
+        }
+        self.publish(parts, &[]).await;
+    }
+
+    /// Stores the composite video that is waiting.
+    pub(crate) async fn compose_again(world: &World, meeting: &str, recording: &str) {
+        let (meeting, recording) = (meeting.parse().expect("an id"), recording.parse().expect("an id"));
+        Recorder { world, meeting, recording, epoch: 0, composes_on_demand: false }.compose().await;
     }
 
     /// Like `finish`, with a thumbnail in the composite video.
@@ -80,9 +116,19 @@ impl<'w> Recorder<'w> {
         Self::assign(world, meeting, recording).await.publish(parts, &[]).await;
     }
 
+    /// Stores these parts of six seconds, ends the recording, and makes it playable without a composite video.
+    pub(crate) async fn finish_parts(self, writers: Vec<PartWriter>) {
+        let mut parts = Vec::new();
+        for (writer, number) in writers.into_iter().zip(0..) {
+            parts.push(self.add_part(writer, number).await);
+        }
+        self.stop().await;
+        self.publish(parts, &[]).await;
+    }
+
     /// Stores a part in which someone speaks, with the whiteboard that is shown.
     async fn record(&self, speaker: &str, number: u32) -> (u32, u64, PartIndex) {
-        let Self { meeting, recording, epoch, .. } = *self;
+        let Self { meeting, recording, .. } = *self;
         let track =
             TrackInfo { participant: speaker.parse::<ParticipantId>().expect("an id"), source: Source::Microphone };
         let start_ms = u64::from(number) * LENGTH_MS;
@@ -95,6 +141,12 @@ impl<'w> Recorder<'w> {
             Follower::default().look(&state, state.recording(meeting, recording).expect("it exists"), start_ms);
         changes.write(&mut whiteboards);
         writer.take_whiteboards(&mut whiteboards, start_ms + LENGTH_MS);
+        self.add_part(writer, number).await
+    }
+
+    async fn add_part(&self, writer: PartWriter, number: u32) -> (u32, u64, PartIndex) {
+        let Self { meeting, recording, epoch, .. } = *self;
+        let start_ms = u64::from(number) * LENGTH_MS;
         let (part, index) = writer.finish(start_ms + LENGTH_MS);
         let size = part.len() as u64;
         let (file, object) = self.store(part).await;
@@ -111,7 +163,13 @@ impl<'w> Recorder<'w> {
     /// Makes these parts playable.
     async fn publish(&self, parts: Vec<(u32, u64, PartIndex)>, missing: &[u32]) {
         let length = u64::try_from(parts.len() + missing.len()).expect("few");
-        let (index, object) = self.store(RecordingIndex::join(parts).encode()).await;
+        let (services, state) = (&self.world.services, self.world.directory.read_local());
+        let recording = state.recording(self.meeting, self.recording).expect("it exists");
+        let stored =
+            StoredParts { storage: &services.storage, directory: &services.directory, state: &state, recording };
+        let (index, object) = self.store(encode_index(stored, &RecordingIndex::join(parts)).await).await;
+        let state = self.world.directory.read_local();
+        let erased = state.erasures(state.recording(self.meeting, self.recording).expect("it exists")).collect();
         self.propose(RecordingCommand::Finish {
             meeting: self.meeting,
             recording: self.recording,
@@ -119,10 +177,13 @@ impl<'w> Recorder<'w> {
             index,
             object: object.into(),
             duration_ms: length * LENGTH_MS,
-            erased: Vec::new(),
+            erased,
             composes: true,
             kept_days: None,
             missing: missing.to_vec(),
+            on_demand: self.composes_on_demand,
+            transcribes: false,
+            summarises: false,
         })
         .await;
     }

@@ -30,11 +30,13 @@ mod privacy;
 mod profiles;
 mod quality;
 mod questions;
+mod recording_edits;
 mod recording_shares;
 mod recordings;
 mod sdp;
 mod session_control;
 mod slides;
+mod summaries;
 mod time;
 mod tracks;
 mod user_kind;
@@ -84,14 +86,16 @@ pub use privacy::Pseudonym;
 pub use profiles::Profile;
 pub use quality::{LayerSeconds, MediaTransport, MoveCause, NodeMove, QualityPeriod, QualityProblem, Traffic};
 pub use questions::{Question, QuestionStatus};
+pub use recording_edits::{Cut, RecordingEdits};
 pub use recording_shares::{RecordingShare, ShareAudience};
 pub use recordings::{
-    Assignment, Completeness, Composition, Consent, ConsentAnswer, ConsentSource, FormerComposition, Pause,
-    ProofOfConsent, RecordedPart, Recording, RecordingStatus,
+    Assignment, Completeness, Composition, Consent, ConsentAnswer, ConsentSource, ExternalProcessing,
+    FormerComposition, Pause, ProofOfConsent, RecordedPart, Recording, RecordingStatus,
 };
 pub use sdp::check_sdp_size;
 pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, SessionOptions};
 pub use slides::{SLIDE_PITCH, SLIDE_SIDE, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, slide_file};
+pub use summaries::{PointKind, Summary, SummaryPoint};
 pub use time::Timestamp;
 pub use tracks::{MediaKind, PublishedTrack, Source, SourceType, TrackId};
 pub use user_kind::UserKind;

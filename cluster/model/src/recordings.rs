@@ -1,8 +1,11 @@
 //! Recordings, and consent to being recorded.
 
 use std::ops::Range;
+use std::sync::Arc;
 
-use super::{FileId, MeetingId, NodeId, ParticipantId, RecordingAccess, RecordingId, RoomId, Timestamp};
+use super::{
+    FileId, MeetingId, NodeId, ParticipantId, RecordingAccess, RecordingEdits, RecordingId, RoomId, Timestamp,
+};
 
 /// A recording of one room of a meeting. Its media is in [`RecordedPart`]s.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -58,6 +61,10 @@ pub struct Recording {
     pub access: Option<RecordingAccess>,
     /// Whether its files mark guests. False for recordings from before cluster version 4, whose files must not change.
     pub marks_guests: bool,
+    /// `None` without a title and cuts. The records of archived meetings stay in memory, and most have neither.
+    pub edits: Option<Arc<RecordingEdits>>,
+    /// Whether somebody has asked for the composite, which then goes first in the queue.
+    pub is_requested: bool,
 }
 
 impl Recording {
@@ -100,7 +107,7 @@ impl Recording {
             Composition::Waiting | Composition::Composing { .. } => {
                 matches!(self.status, RecordingStatus::Ready) && !self.needs_processing()
             }
-            Composition::None | Composition::Ready(_) | Composition::Failed(_) => false,
+            Composition::None | Composition::OnDemand | Composition::Ready(_) | Composition::Failed(_) => false,
         }
     }
 }
@@ -171,6 +178,26 @@ pub enum Composition {
     Ready(FileId),
     /// The composite can't be created, for the given reason.
     Failed(String),
+    /// The composite is queued when somebody asks for it.
+    OnDemand,
+}
+
+impl Composition {
+    /// The status after the content of the recording has changed.
+    #[must_use]
+    pub const fn renewed(&self) -> Self {
+        match self {
+            Self::None => Self::None,
+            Self::OnDemand => Self::OnDemand,
+            Self::Waiting | Self::Composing { .. } | Self::Ready(_) | Self::Failed(_) => Self::Waiting,
+        }
+    }
+
+    /// Whether a composite is still to come.
+    #[must_use]
+    pub const fn is_pending(&self) -> bool {
+        matches!(self, Self::OnDemand | Self::Waiting | Self::Composing { .. })
+    }
 }
 
 /// A composite that was created while some parts were missing.
@@ -214,6 +241,17 @@ pub struct Consent {
     pub occurrence: u32,
     /// Whether it ended before its occurrence did, because everybody had left.
     pub has_lapsed: bool,
+    /// What may leave the cluster. Always `None` with [`ConsentAnswer::Declined`].
+    pub external: Option<ExternalProcessing>,
+}
+
+/// What is sent to the servers that the operator has named for transcripts and summaries. Each includes the one before.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ExternalProcessing {
+    /// A person's lines of the transcript, with their name.
+    Text,
+    /// Their recorded speech.
+    Speech,
 }
 
 /// A participant's answers for one recording. The proof is retained as long as the recording.
@@ -223,6 +261,20 @@ pub struct ProofOfConsent {
     pub answers: Vec<Consent>,
     /// Whether the participant has been erased from the recording, or is scheduled to be.
     pub is_erased: bool,
+}
+
+impl ProofOfConsent {
+    /// Whether what the person said at a time may be sent to another server. A later answer that agrees to less counts
+    /// too, because it may be meant for what has not been sent yet.
+    #[must_use]
+    pub fn allows(&self, processing: ExternalProcessing, at: Timestamp) -> bool {
+        let valid = self.answers.iter().rposition(|one| one.at <= at).unwrap_or(0);
+        let since = &self.answers[valid..];
+        // Declining later only ends the recording.
+        let counts = |(place, one): &(usize, &Consent)| *place == 0 || one.answer == ConsentAnswer::Agreed;
+        !self.is_erased
+            && since.iter().enumerate().filter(counts).map(|(_, one)| one.external).min().flatten() >= Some(processing)
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -227,8 +227,8 @@ pub enum Command {
         room: RoomId,
         tracks: Vec<TapTrack>,
     },
-    /// Requests keyframes for the video that a tap receives.
-    RefreshTap { tap: TapId, room: RoomId },
+    /// Requests keyframes for the video that a tap receives, or only for one participant's cameras.
+    RefreshTap { tap: TapId, room: RoomId, cameras_of: Option<ParticipantId> },
     /// Closes a tap.
     CloseTap { tap: TapId, room: RoomId },
     /// This worker no longer serves the room. The worker drops the room's view and relays once other nodes have had

@@ -18,6 +18,7 @@ mod hallucination;
 mod hub;
 mod phrases;
 mod recognizer;
+mod recorded;
 mod search;
 #[cfg(test)]
 mod testing;
@@ -28,3 +29,4 @@ pub use conversation::{Conversation, Job, Recognized};
 pub use hub::{DownloadError, Hub, Progress};
 pub use phrases::{LONGEST, PAUSE, Phrase, Phrases};
 pub use recognizer::{Context, Line, LoadError, RecognitionError, Recognizer};
+pub use recorded::RecordedPhrases;

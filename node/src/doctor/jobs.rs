@@ -50,7 +50,9 @@ fn judge(queue: Queue, backlog: &Backlog, now: Timestamp) -> Option<Finding> {
 const fn affected(queue: Queue) -> &'static str {
     match queue {
         Queue::Recordings => "these recordings can't be played, and get gaps if a spool fills up",
-        Queue::Composites => "people without the right to a recording's tracks can't play it",
+        Queue::Composites => "these recordings can be played, but have no MP4 to download",
+        Queue::Transcripts => "these recordings have no transcript to read or search, and no summary",
+        Queue::Summaries => "hosts get no summaries",
         Queue::Joining => "nobody yet, but these meetings stay in memory",
         Queue::Archives => "meetings stay in memory, and erasures and retention wait",
         Queue::Audit => "the audit trail drops entries once 38 archives are waiting",

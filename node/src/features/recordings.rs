@@ -7,7 +7,7 @@
 //! capture   tap ─► frames ─► a part every few seconds ─► parts: into the storage, then into the directory
 //!           whiteboard: the directory's shown whiteboard ─► lines of a timeline, in the same parts
 //! unspool   parts that could not be stored wait in the spool, on this node's disk ─► storage
-//! finish    after the end: removes erased people and joins the indexes of the parts; then the recording is playable
+//! finish    after the end: removes erased people and deleted cuts, and joins the indexes of the parts; then the recording is playable
 //! complete  when the nodes with missing parts are back: has the recording finished again
 //! join      when it is complete: copies the parts into one object, so that their records leave memory
 //! compose   later, on a node that claims the job: creates the composite video
@@ -22,6 +22,7 @@ mod capture;
 mod complete;
 mod compose;
 mod finish;
+mod insets;
 mod join;
 mod parts;
 mod spool;
@@ -68,6 +69,7 @@ const MAX_CONCURRENT_FINISHES: usize = 4;
 
 /// This node's recording settings.
 #[derive(Debug, Clone)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent settings")]
 pub(crate) struct Settings {
     /// The maximum height of recorded camera video, in pixels.
     pub(crate) height: u16,
@@ -78,6 +80,11 @@ pub(crate) struct Settings {
     pub(crate) spool_bytes: u64,
     /// Whether each recording gets a composite video.
     pub(crate) composes: bool,
+    /// Whether that video waits until somebody asks for it.
+    pub(crate) composes_on_demand: bool,
+    /// Whether each recording is transcribed, and whether it is summarised.
+    pub(crate) transcribes: bool,
+    pub(crate) summarises: bool,
     /// How many days recordings are kept, unless their meeting overrides it; `None` for as long as the meeting.
     pub(crate) kept_days: Option<u32>,
     pub(crate) quota: StorageQuota,
@@ -91,13 +98,17 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn from_config(config: &Config) -> Self {
-        let config::Recording { camera_height, compose, keep_days, wait_seconds, spool_mb } = config.recording;
+        let config::Recording { camera_height, compose, compose_on_demand, keep_days, wait_seconds, spool_mb } =
+            config.recording;
         Self {
             height: camera_height,
             wait: Duration::from_secs(wait_seconds.into()),
             spool: config.storage_parent().join("spool"),
             spool_bytes: u64::from(spool_mb) * 1_000_000,
             composes: compose,
+            composes_on_demand: compose_on_demand,
+            transcribes: config.transcription.enabled,
+            summarises: !config.summary.url.is_empty(),
             kept_days: (keep_days > 0).then_some(keep_days),
             quota: config.storage.quota(),
             copy_rate: config.storage.copy_bytes_per_second(),

@@ -8,6 +8,7 @@ use plenary_api::auth::{Keyring, Provider, SamlProvider};
 use plenary_api::settings::{Settings, Turn};
 use plenary_api::{Server, Services};
 use plenary_directory::clock::Clock;
+use plenary_directory::model::ExternalProcessing;
 use plenary_directory::model::MailQuota;
 use tokio_util::sync::CancellationToken;
 
@@ -139,6 +140,13 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         cdn_url: config.streaming.cdn_base(),
         tenant_streams: if config.streaming.tenant_streams == 0 { u32::MAX } else { config.streaming.tenant_streams },
         speech_recognition: !config.speech.model.is_empty(),
+        transcribes: config.transcription.enabled,
+        summarises: !config.summary.url.is_empty(),
+        external_processing: if config.transcription.enabled && !config.transcription.url.is_empty() {
+            Some(ExternalProcessing::Speech)
+        } else {
+            (!config.summary.url.is_empty()).then_some(ExternalProcessing::Text)
+        },
         ..defaults
     })
 }

@@ -28,6 +28,7 @@ use crate::features::captions::{Captioner, Model};
 use crate::features::jobs;
 use crate::features::mail::Mailer;
 use crate::features::meetings;
+use crate::features::model_server::ModelServer;
 use crate::features::participants;
 use crate::features::privacy::{occurrences, retention, time_jump};
 use crate::features::quality::live::LiveQuality;
@@ -36,6 +37,10 @@ use crate::features::quotas;
 use crate::features::recordings::{self, Recorder};
 use crate::features::signing_secrets;
 use crate::features::streams::{self, Streamer};
+use crate::features::summaries::Summariser;
+use crate::features::text_jobs::TextJobs;
+#[cfg(feature = "speech")]
+use crate::features::transcripts::Transcriber;
 use crate::features::webhooks::WebhookSender;
 use crate::features::whiteboards;
 use crate::link::StreamKind;
@@ -292,10 +297,49 @@ impl Parts {
         streamer
     }
 
-    /// Starts speech recognition, if a model is configured.
+    fn text_jobs(&self, storage: &ObjectStorage, archives: &Arc<dyn Directory>) -> TextJobs {
+        TextJobs {
+            node: self.id(),
+            directory: Arc::clone(archives),
+            clock: self.raft.agreed_clock(),
+            storage: Arc::new(storage.clone()),
+        }
+    }
+
+    /// Summarises recordings, if a server is configured.
+    pub(super) fn start_summaries(
+        &self,
+        tasks: &mut Tasks,
+        storage: &ObjectStorage,
+        archives: &Arc<dyn Directory>,
+    ) -> anyhow::Result<()> {
+        if let Some(server) = ModelServer::for_summaries(&self.config)? {
+            let summariser = Summariser {
+                jobs: self.text_jobs(storage, archives),
+                server,
+                awaits_transcripts: self.config.transcription.enabled,
+            };
+            tasks.spawn("summaries", |cancelled| summariser.run_until(cancelled));
+        }
+        Ok(())
+    }
+
+    /// Starts live captions and transcription, as far as they are configured. They share the model.
     #[cfg(feature = "speech")]
-    pub(super) fn start_captioner(&self, tasks: &mut Tasks) {
-        let Some(model) = Model::from_config(&self.config, self.peer_requests.speech_model.clone()) else { return };
+    pub(super) fn start_speech(
+        &self,
+        tasks: &mut Tasks,
+        storage: &ObjectStorage,
+        archives: &Arc<dyn Directory>,
+    ) -> anyhow::Result<()> {
+        let model = Model::from_config(&self.config, self.peer_requests.speech_model.clone());
+        if self.config.transcription.enabled {
+            let (jobs, server) = (self.text_jobs(storage, archives), ModelServer::for_speech(&self.config)?);
+            let transcriber =
+                Transcriber { jobs, server, model: model.clone(), language: self.config.transcription.language_code() };
+            tasks.spawn("transcripts", |cancelled| transcriber.run_until(cancelled));
+        }
+        let Some(model) = model else { return Ok(()) };
         let captioner = Captioner {
             node: self.id(),
             directory: self.directory(),
@@ -306,6 +350,7 @@ impl Parts {
             model,
         };
         tasks.spawn("captions", |cancelled| captioner.run(cancelled));
+        Ok(())
     }
 
     /// Loads the keyring of the audit trail, and deletes the keys of erased people from then on.

@@ -79,8 +79,18 @@ impl Tap {
     /// Requests a keyframe of each selected video track. Publishers send keyframes only on request, and each keyframe
     /// costs all viewers some bandwidth.
     pub fn request_keyframes(&self) {
+        self.refresh(None);
+    }
+
+    /// Like [`Self::request_keyframes`], for the cameras of one participant.
+    pub fn request_camera_keyframes(&self, participant: ParticipantId) {
+        self.refresh(Some(participant));
+    }
+
+    fn refresh(&self, cameras_of: Option<ParticipantId>) {
         // A worker whose queue is full is too busy for extra keyframes anyway.
-        let _ = self.mailbox.control(Message::Command(Command::RefreshTap { tap: self.id, room: self.room }));
+        let _ =
+            self.mailbox.control(Message::Command(Command::RefreshTap { tap: self.id, room: self.room, cameras_of }));
     }
 
     /// The next packet, in order of arrival; `None` when the media worker has stopped. Cancel safe.

@@ -21,6 +21,7 @@ mod idle;
 mod journal;
 mod media;
 mod million;
+mod playback;
 mod profile;
 mod recording;
 mod report;
@@ -73,6 +74,8 @@ enum Command {
     Agenda(history::agenda::Agenda),
     /// The cost of recording for participants and node, and the data lost when a node fails.
     Recording(recording::Recording),
+    /// The time until recordings play, what a viewer downloads, and the cost of the MP4.
+    Playback(playback::Playback),
     /// CPU time per packet over the built-in TURN server, compared with UDP.
     Turn(turn::Turn),
     /// Time to join a meeting.
@@ -100,6 +103,9 @@ enum Command {
     /// Holds the meetings for `history` and `agenda`.
     #[command(hide = true)]
     FillHistory(history::fill::Fill),
+    /// Stores the lectures for `playback`.
+    #[command(hide = true)]
+    FillLectures(playback::fill::Fill),
     /// Runs the `plenary` binary.
     #[command(hide = true)]
     Plenary(::plenary::cli::Cli),
@@ -122,6 +128,8 @@ fn main() -> ExitCode {
         Command::Agenda(agenda) => block_on(agenda.run()),
         Command::FillHistory(fill) => block_on(fill.run()),
         Command::Recording(recording) => recording.run(),
+        Command::Playback(playback) => block_on(playback.run()),
+        Command::FillLectures(fill) => block_on(fill.run()),
         Command::Turn(turn) => turn.run(),
         Command::Join(join) => join.run(),
         Command::Memory(memory) => memory.run(),

@@ -81,6 +81,9 @@ async fn record(clients: &Clients, random: &mut Random) -> Option<u64> {
         composes: true,
         kept_days: None,
         missing: Vec::new(),
+        on_demand: false,
+        transcribes: false,
+        summarises: false,
     }))
     .await
 }

@@ -166,15 +166,25 @@ export interface Routes {
   "GET api/meeting/{}/recordings/notice": RecordingNotice;
   "POST api/meeting/{}/recordings/pause": MeetingRecordings;
   "POST api/meeting/{}/recordings/resume": MeetingRecordings;
+  "GET api/meeting/{}/recordings/search": RecordingSearch & { next_cursor?: string };
   "POST api/meeting/{}/recordings/start": StoredRecording | null;
   "POST api/meeting/{}/recordings/stop": MeetingRecordings;
   "DELETE api/meeting/{}/recordings/{}": null;
   "GET api/meeting/{}/recordings/{}": RecordingDetails;
   "PATCH api/meeting/{}/recordings/{}": StoredRecording | null;
   "PUT api/meeting/{}/recordings/{}/access": null;
+  "GET api/meeting/{}/recordings/{}/playback": RecordingPlayback;
+  "POST api/meeting/{}/recordings/{}/purge": StoredRecording | null;
   "DELETE api/meeting/{}/recordings/{}/share": null;
   "PUT api/meeting/{}/recordings/{}/share": RecordingShare;
+  "DELETE api/meeting/{}/recordings/{}/summary": null;
+  "GET api/meeting/{}/recordings/{}/summary": RecordingSummary;
+  "PATCH api/meeting/{}/recordings/{}/summary": null;
+  "POST api/meeting/{}/recordings/{}/summary": null;
   "GET api/meeting/{}/recordings/{}/transcript": Transcript;
+  "POST api/meeting/{}/recordings/{}/transcript": null;
+  "DELETE api/meeting/{}/recordings/{}/transcript/{}": null;
+  "PATCH api/meeting/{}/recordings/{}/transcript/{}": null;
   "POST api/meeting/{}/reopen": MeetingStatusChange;
   "POST api/meeting/{}/resume": MeetingStatusChange;
   "POST api/meeting/{}/search-users": UserSearchResult;
@@ -488,6 +498,8 @@ export interface CodeTarget {
 
 /** The progress of the composite video, `recording.mp4`. */
 export interface CompositionProgress {
+  /** Present, and `true`, if the video waits because nobody had asked for it before this request. */
+  on_demand?: boolean;
   percent: number;
   /** Why it failed, or why it is still waiting. */
   problem: string | null;
@@ -509,6 +521,8 @@ export interface ConsentRecord {
   answered_at: string | null;
   /** The participant's answer; `null` if they have not answered. */
   consent: ConsentName | null;
+  /** What may be sent to other servers; absent if nothing may. */
+  external_processing?: ExternalProcessing;
   given_by: ConsentGiver | null;
   participant_id: string;
   participant_name: string;
@@ -818,6 +832,8 @@ export interface ExportedCaption {
 export interface ExportedConsent {
   agreed: boolean;
   answered_at: string;
+  /** What may be sent to other servers; absent if nothing may. */
+  external_processing?: ExternalProcessing;
   meeting_id: string;
 }
 
@@ -944,6 +960,9 @@ export interface ExportedVote {
   question: string;
 }
 
+/** `text`: a person's lines of the transcript and their name, for a summary. `speech`: also their recorded speech, for a transcript. */
+export type ExternalProcessing = 'text' | 'speech';
+
 /** Which features are enabled in a meeting. */
 export interface Features {
   /** Whether participants may publish microphones. */
@@ -987,6 +1006,20 @@ export interface FinishedSignIn {
   name: string | null;
   /** The `next` of the request that started the sign-in. */
   next: string;
+}
+
+/** A recording with matches. */
+export interface FoundRecording {
+  /** It has more than the 100 matches that are listed. */
+  has_more_matches: boolean;
+  id: string;
+  /** In the order of time. A slide is listed for its first showing. */
+  matches: RecordingMatch[];
+  page_url: string;
+  /** Where the player's clock shows 0:00, in milliseconds since the start of the recording. */
+  start_ms: number;
+  started_at: string;
+  title: string | null;
 }
 
 export interface GivenConsent {
@@ -1247,6 +1280,7 @@ export interface ListedMeeting {
 export interface ListedRecording {
   /** When the recording will be deleted automatically. */
   delete_at: string | null;
+  /** Without its cuts. */
   duration_seconds: number;
   id: string;
   /** The caller may see it only because a host has shared it. */
@@ -1256,6 +1290,8 @@ export interface ListedRecording {
   room_name: string | null;
   started_at: string;
   status: RecordingState;
+  /** The title that a host has given it. */
+  title: string | null;
   type: RecordingType;
 }
 
@@ -1951,6 +1987,61 @@ export interface PlatformRoom {
   welcome: string | null;
 }
 
+/** The video of a camera or screen while it is shown. It begins at a keyframe, and time 0 in its file is `start_ms`. */
+export interface PlaybackClip {
+  codec: RecordedTrackCodec;
+  end_ms: number;
+  media_type: string;
+  name: string;
+  participant_id: string;
+  source: SourceName;
+  start_ms: number;
+}
+
+export interface PlaybackPerson {
+  participant_id: string;
+  participant_name: string | null;
+  /** Present, and `true`, for a guest. */
+  unverified?: boolean;
+}
+
+/** A time range with one layout. A screen or a whiteboard is shown larger than the speaker. */
+export interface PlaybackScene {
+  end_ms: number;
+  /** Whose screen is shown. */
+  screen: PlaybackPerson | null;
+  speaker: PlaybackPerson | null;
+  start_ms: number;
+  /** A position in `whiteboards`, counted from 0. */
+  whiteboard: number | null;
+}
+
+/** A time range in which a slide is shown. */
+export interface PlaybackSlide {
+  end_ms: number;
+  page: number;
+  /** The name of its image; `null` if that was not recorded. */
+  picture: string | null;
+  start_ms: number;
+  text: string;
+  /** The first line of `text`. */
+  title: string;
+  /** A position in `whiteboards`, counted from 0. */
+  whiteboard: number;
+}
+
+/** Everyone's mixed sound, as Opus in WebM. */
+export interface PlaybackSound {
+  /** The time ranges that the file contains, played consecutively. */
+  active: RecordedSpan[];
+  name: string;
+}
+
+export interface PlaybackWhiteboard {
+  /** A timeline of the drawings that are in view, without the slides under them; `null` if nothing was drawn. */
+  name: string | null;
+}
+
 /** The rules of a tenant. */
 export interface Policy {
   denied_rights?: DeniedRights;
@@ -2359,6 +2450,14 @@ export interface RecordingConfig {
   storage_location: string;
 }
 
+/** A stretch that is cut out, in milliseconds since the start of the recording. */
+export interface RecordingCut {
+  /** It is deleted for good, and can't be undone. */
+  deleted: boolean;
+  end_ms: number;
+  start_ms: number;
+}
+
 /** A recording with its tracks and files. Times are in milliseconds since its start. Links need no token, and expire after five minutes. */
 export interface RecordingDetails {
   /** What the caller may do with the recording. Absent if that is `tracks`. */
@@ -2373,11 +2472,16 @@ export interface RecordingDetails {
   can_change: boolean;
   /** The caller can share the recording: they are a host, co-host or administrator, and the participants were told about sharing. */
   can_share: boolean;
+  /** The caller can have the speech transcribed that has no lines yet. */
+  can_transcribe: boolean;
   composition: CompositionProgress;
   /** When the recording ended, or when it started if it is still running. */
   created_at: string;
+  /** The stretches that are cut out, in order. Only for hosts, co-hosts and administrators. */
+  cuts?: RecordingCut[];
   /** When the recording will be deleted automatically. */
   delete_at: string | null;
+  /** Without the cuts that the caller does not get. */
   duration_seconds: number;
   end_ms: number;
   ended_at: string | null;
@@ -2408,8 +2512,12 @@ export interface RecordingDetails {
   /** The participant who started the recording; `null` if it was started automatically or by an application. */
   started_by: string | null;
   status: RecordingState;
+  /** The title that a host has given it. */
+  title: string | null;
   /** Empty, like `whiteboards`, for callers whose `access` is `play` or `download`. */
   tracks: RecordedTrack[];
+  /** Present while the recording is being transcribed, or waits for that. */
+  transcription?: RecordingJob;
   type: RecordingType;
   /** A link to the composite video, for the caller only and valid for five minutes. Until that video exists, and for callers who may not download it, this is `page_url`. */
   url: string;
@@ -2417,16 +2525,64 @@ export interface RecordingDetails {
   whiteboards: RecordedWhiteboard[];
 }
 
+/** A transcript or a summary that is still being made. */
+export interface RecordingJob {
+  /** Why it is held up. Only for hosts, co-hosts and administrators. */
+  problem: string | null;
+  status: RecordingJobStatus;
+}
+
+export type RecordingJobStatus = 'waiting' | 'running';
+
+export interface RecordingMatch {
+  /** The slide's page number. */
+  page: number | null;
+  /** The speaker of the line. */
+  participant_name: string | null;
+  /** In milliseconds since the start of the recording. */
+  start_ms: number;
+  /** The line of the transcript, or the slide's lines that have a search term. */
+  text: string;
+  type: RecordingMatchType;
+  /** The player page at this moment. */
+  url: string;
+}
+
+export type RecordingMatchType = 'slide' | 'transcript';
+
 /** The information that people need before they join a recorded meeting. */
 export interface RecordingNotice {
   /** Participants will be asked for consent, because a recording is running or starts with the meeting, or because captions are stored. */
   consent_needed: boolean;
+  /** What is sent to other servers, which the operator has named; absent if nothing is. Tell people so when you ask for consent, and send this value with their answer. */
+  external_processing?: ExternalProcessing;
   /** The main room is being recorded. */
   is_active: boolean;
   /** Speech recognition is on. */
   live_captions: boolean;
   /** The audiences with which hosts can share recordings. Tell people about them when you ask for consent. */
   may_be_shared_with: ShareAudience[];
+}
+
+/** How to play a recording. Times are in milliseconds since its start, and all lists are in the order of time. */
+export interface RecordingPlayback {
+  clips: PlaybackClip[];
+  /** The link to a file, once `{name}` is replaced. It needs no token, and expires after five minutes. */
+  file_url: string;
+  /** An older release has made the recording, so `clips` can begin up to 15 seconds after their speaker. */
+  prefers_composite: boolean;
+  scenes: PlaybackScene[];
+  slides: PlaybackSlide[];
+  sound: PlaybackSound;
+  /** Changes with the content, for example by a cut or an erasure. Links of an earlier version then return 404. */
+  version: string;
+  whiteboards: PlaybackWhiteboard[];
+}
+
+export interface RecordingSearch {
+  recordings: FoundRecording[];
+  /** The recordings that were not searched, because they can't be read at the moment. */
+  unreadable: string[];
 }
 
 /** With whom a recording is shared. */
@@ -2438,6 +2594,15 @@ export interface RecordingShare {
   expires_at: string | null;
   /** The link for the audience. If that is `anyone`, it contains a secret. */
   url: string;
+}
+
+export interface RecordingSummary {
+  /** The caller can have a new summary made. */
+  can_create: boolean;
+  /** A summary that is being made. Only for hosts, co-hosts and administrators. */
+  progress: RecordingJob | null;
+  /** `null` if there is none. Until it is released, only hosts, co-hosts and administrators get it. */
+  summary: Summary | null;
 }
 
 export type RecordingType = 'video' | 'audio';
@@ -2786,8 +2951,11 @@ export interface StoredRecording {
   composition: CompositionProgress;
   /** When the recording ended, or when it started if it is still running. */
   created_at: string;
+  /** The stretches that are cut out, in order. Only for hosts, co-hosts and administrators. */
+  cuts?: RecordingCut[];
   /** When the recording will be deleted automatically. */
   delete_at: string | null;
+  /** Without the cuts that the caller does not get. */
   duration_seconds: number;
   ended_at: string | null;
   /** An administrator has placed a hold, which prevents deletion. */
@@ -2809,6 +2977,10 @@ export interface StoredRecording {
   /** The participant who started the recording; `null` if it was started automatically or by an application. */
   started_by: string | null;
   status: RecordingState;
+  /** The title that a host has given it. */
+  title: string | null;
+  /** Present while the recording is being transcribed, or waits for that. */
+  transcription?: RecordingJob;
   type: RecordingType;
   /** A link to the composite video, for the caller only and valid for five minutes. Until that video exists, and for callers who may not download it, this is `page_url`. */
   url: string;
@@ -2825,6 +2997,31 @@ export interface Streaming {
   link: WatchLink | null;
   stream: StreamInfo | null;
 }
+
+export interface Summary {
+  /** A host has changed it. */
+  edited: boolean;
+  /** Always `true`: a language model has written it, so it can be wrong. Show that with it. */
+  machine_made: boolean;
+  /** In the order of time. */
+  points: SummaryPoint[];
+  /** Everyone who may play the recording gets it. */
+  released: boolean;
+  /** Send it with a change, so that you don't release what you have not read. */
+  revision: number;
+}
+
+export interface SummaryPoint {
+  /** Its moment, in milliseconds since the start of the recording. The model's points have that of a transcript line. */
+  start_ms: number;
+  /** Plain text. */
+  text: string;
+  type: SummaryPointType;
+  /** The player page at this moment. */
+  url: string;
+}
+
+export type SummaryPointType = 'key_point' | 'decision' | 'task';
 
 export interface SystemHealth {
   health_status: HealthStatus;

@@ -12,10 +12,11 @@ use shiguredo_mp4::boxes::{
     StszBox, SttsBox, TfdtBox, TfhdBox, TkhdBox, TrafBox, TrakBox, TrexBox, TrunBox, TrunSample, UnknownBox,
     VisualSampleEntryFields, VmhdBox,
 };
-use shiguredo_mp4::{BoxSize, BoxType, Either, Encode, FixedPointNumber, LanguageCode, Mp4FileTime, SampleFlags};
+use shiguredo_mp4::{
+    BoxSize, BoxType, Decode, Either, Encode, FixedPointNumber, LanguageCode, Mp4FileTime, SampleFlags,
+};
 
-use super::Sample;
-use super::duration_ms;
+use super::{Sample, StoredSample, duration_ms};
 use crate::codec::Codec;
 use crate::index::{Format, Fragment};
 use crate::nal;
@@ -50,10 +51,30 @@ const LARGEST_REFERENCE: u32 = u32::MAX >> 1;
 /// Appends a fragment with these frames.
 pub(crate) fn write_fragment(samples: &[Sample], data: &[u8], out: &mut Vec<u8>) {
     let start_ms = samples.first().map_or(0, |sample| sample.time_ms);
-    out.extend(encode(&moof(1, start_ms, samples)));
-    out.extend(u32::try_from(BOX_HEADER + data.len()).unwrap_or(u32::MAX).to_be_bytes());
-    out.extend(b"mdat");
+    out.extend(fragment_header(1, start_ms, samples, data.len()));
     out.extend_from_slice(data);
+}
+
+/// Everything that precedes the data of these frames, which has `length` bytes.
+pub(crate) fn fragment_header(number: u32, time_ms: u64, samples: &[Sample], length: usize) -> Vec<u8> {
+    let mut header = encode(&moof(number, time_ms, samples));
+    header.extend(u32::try_from(BOX_HEADER + length).unwrap_or(u32::MAX).to_be_bytes());
+    header.extend(b"mdat");
+    header
+}
+
+/// Reads what [`write_fragment`] has written.
+pub(crate) fn read_fragment(mut time_ms: u64, bytes: &[u8]) -> Option<Vec<StoredSample>> {
+    let (moof, length) = MoofBox::decode(bytes).ok()?;
+    let mut at = length + BOX_HEADER;
+    let stored = |sample: &TrunSample| {
+        let (duration_ms, length) = (sample.duration?, sample.size?);
+        let found = Sample { time_ms, duration_ms, length, keyframe: sample.flags == Some(KEYFRAME) };
+        let data = at..at + length as usize;
+        (time_ms, at) = (time_ms + u64::from(duration_ms), data.end);
+        (at <= bytes.len()).then_some((found, data))
+    };
+    Some(moof.traf_boxes.first()?.trun_boxes.first()?.samples.iter().map_while(stored).collect())
 }
 
 /// The first bytes of a fragment with this many frames.
@@ -261,7 +282,7 @@ mod tests {
             let begins = begin_fragment(u32::try_from(frames).unwrap(), 1, 7_000);
             assert_eq!(begins.len(), FRAGMENT_BEGINS);
             assert!(fragment[6..].starts_with(&begins));
-            let (moof, size) = <MoofBox as shiguredo_mp4::Decode>::decode(&fragment[6..]).unwrap();
+            let (moof, size) = MoofBox::decode(&fragment[6..]).unwrap();
             assert_eq!(moof.traf_boxes[0].trun_boxes[0].data_offset, i32::try_from(size + 8).ok());
             assert_eq!(fragment.len(), 6 + size + 8 + data.len());
         }

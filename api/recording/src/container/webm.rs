@@ -10,8 +10,7 @@
 
 pub mod live;
 
-use super::Sample;
-use super::duration_ms;
+use super::{Sample, StoredSample, duration_ms};
 use crate::av1;
 use crate::codec::Codec;
 use crate::index::{Format, Fragment};
@@ -60,13 +59,17 @@ mod id {
     pub(crate) const CLUSTER: u32 = 0x1f43_b675;
     pub(crate) const TIMESTAMP: u32 = 0xe7;
     pub(crate) const SIMPLE_BLOCK: u32 = 0xa3;
+    pub(crate) const VOID: u32 = 0xec;
 }
 
 /// The number of the only track.
 const TRACK: u8 = 1;
 
 /// The size in bytes of a cluster's header: its id, size and timestamp.
-const CLUSTER_HEADER: usize = 4 + SIZE + 1 + 1 + 8;
+pub(super) const CLUSTER_HEADER: usize = 4 + SIZE + 1 + 1 + 8;
+
+/// The bytes of a padded cluster that can't hold frames: its header, and that of the padding.
+pub(crate) const PADDED_CLUSTER_HEADER: usize = CLUSTER_HEADER + 1 + SIZE;
 
 /// The length of a fixed-width size field.
 const SIZE: usize = 8;
@@ -95,6 +98,33 @@ pub(crate) fn write_cluster(samples: &[Sample], mut data: &[u8], out: &mut Vec<u
     }
     let length = u32::try_from(out.len() - begins).unwrap_or(u32::MAX);
     out[begins..begins + CLUSTER_HEADER].copy_from_slice(&begin_cluster(length, start_ms));
+}
+
+/// Reads what [`write_cluster`] has written. A cluster stores no durations.
+pub(crate) fn read_cluster(start_ms: u64, cluster: &[u8]) -> Vec<StoredSample> {
+    let mut at = CLUSTER_HEADER;
+    let next = || {
+        let (_, rest) = cluster.get(at..)?.split_first().filter(|(id, _)| u32::from(**id) == id::SIMPLE_BLOCK)?;
+        let width = rest.first()?.checked_ilog2().map(|marker| SIZE - marker as usize)?;
+        let size = rest.get(..width)?.iter().fold(0, |size, byte| size << 8 | u64::from(*byte)) ^ 1 << (7 * width);
+        let block = rest[width..].get(..usize::try_from(size).ok()?)?;
+        let (&[_, high, low, flags], data) = block.split_first_chunk()?;
+        at += 1 + width + block.len();
+        let (time_ms, length) =
+            (start_ms + u64::from(u16::from_be_bytes([high, low])), u32::try_from(data.len()).ok()?);
+        Some((Sample { time_ms, duration_ms: 0, length, keyframe: flags & 0x80 != 0 }, at - data.len()..at))
+    };
+    std::iter::from_fn(next).collect()
+}
+
+/// Pads a cluster to `length` bytes, and sets its time. `None` if it is too long.
+pub(crate) fn pad_cluster(mut cluster: Vec<u8>, length: u32, time_ms: u64) -> Option<Vec<u8>> {
+    let padding = (length as usize).checked_sub(cluster.len() + 1 + SIZE)?;
+    cluster[..CLUSTER_HEADER].copy_from_slice(&begin_cluster(length, time_ms));
+    write_id(id::VOID, &mut cluster);
+    write_long_size(padding as u64, &mut cluster);
+    cluster.resize(length as usize, 0);
+    Some(cluster)
 }
 
 /// Builds the header of a cluster with the given length and start time.

@@ -9,6 +9,7 @@ use super::listing::{DEFAULT_LIMIT, Position, Words, is_shared_with, part_in};
 use super::view::{AgendaMeeting, ListedRecording};
 use crate::app::App;
 use crate::auth::{CodeKey, User};
+use crate::features::recordings::demand::read_demand;
 use crate::features::recordings::summary::{recorded_millis, status_name};
 use crate::features::recordings::view::RecordingType;
 use crate::http::access::meetings_of;
@@ -56,7 +57,9 @@ impl Query {
     pub(super) fn read(fields: &mut Fields<'_>) -> Self {
         let scope = "`mine` (default): the recordings of the caller's meetings, and those shared with them. `all`: all \
                      recordings of the tenant, for administrators.";
-        let words = "Only recordings with all of these words in the name of their meeting, room or meeting's creator.";
+        let words = "Only recordings with all of these words in their title, or the name of their meeting, room or meeting's creator.";
+        // Clients send it for all lists of recordings, but this one has no `composition` to wait for.
+        read_demand(fields);
         Self {
             scope: Scope::read(fields, scope),
             words: Words::read(fields, words),
@@ -72,7 +75,8 @@ impl Query {
         let matching = candidates.values().rev().filter_map(|one| {
             let meeting =
                 state.listed_meeting(one.recording.meeting).filter(|meeting| meeting.tenant == user.tenant)?;
-            self.words.are_in(state, &meeting, &one.recording.room_name).then_some((one, meeting))
+            let names = format!("{} {}", one.recording.title().unwrap_or_default(), one.recording.room_name);
+            self.words.are_in(state, &meeting, &names).then_some((one, meeting))
         });
         let (page, next) = self.page.take_from(matching, |(one, _)| position(one.recording));
         let entries = page.iter().map(|(one, meeting)| one.view(state, key, meeting, user, now)).collect();
@@ -107,9 +111,11 @@ impl Visible<'_> {
         if let Some(share) = state.recording_share(meeting.id, one.id).filter(|_| hides_meeting) {
             listed.id = key.of_share(share);
         }
-        let duration_ms = if one.status.is_running() { recorded_millis(one, now) } else { one.duration_ms };
+        let duration_ms =
+            if one.status.is_running() { recorded_millis(one, now) } else { one.duration_without(&one.all_cuts()) };
         ListedRecording {
             id: one.id,
+            title: one.title().map(str::to_owned),
             meeting: listed,
             r#type: if one.video { RecordingType::Video } else { RecordingType::Audio },
             status: status_name(one.status),

@@ -86,10 +86,13 @@ pub(crate) struct PastOccurrence {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct ListedRecording {
     pub(super) id: RecordingId,
+    /// The title that a host has given it.
+    pub(super) title: Option<String>,
     pub(super) meeting: AgendaMeeting,
     pub(super) r#type: RecordingType,
     pub(super) status: RecordingState,
     pub(super) started_at: Timestamp,
+    /// Without its cuts.
     pub(super) duration_seconds: u64,
     /// The recorded breakout room; `null` for the main room.
     pub(super) room_name: Option<String>,

@@ -26,7 +26,7 @@ use crate::http::streamed;
 use crate::http::time_range::TimeRange;
 
 /// The maximum length of a caption in characters.
-const MAX_TEXT: usize = 500;
+pub(crate) const MAX_TEXT: usize = 500;
 
 pub(crate) fn endpoints() -> [Endpoint; 6] {
     const CAPTIONS: &str = "/api/meeting/{meeting_id}/captions";

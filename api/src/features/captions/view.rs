@@ -37,11 +37,17 @@ impl Words {
 
     /// Whether every search term occurs in the caption's text or speaker name.
     pub(crate) fn are_in(&self, caption: &Caption) -> bool {
-        if self.is_empty() {
-            return true;
-        }
-        let text = folded(&format!("{} {}", caption.name, caption.text));
+        self.is_empty() || self.are_all_in(&format!("{} {}", caption.name, caption.text))
+    }
+
+    pub(crate) fn are_all_in(&self, text: &str) -> bool {
+        let text = folded(text);
         self.0.iter().all(|word| text.contains(word.as_str()))
+    }
+
+    pub(crate) fn is_any_in(&self, text: &str) -> bool {
+        let text = folded(text);
+        self.0.iter().any(|word| text.contains(word.as_str()))
     }
 }
 
@@ -104,7 +110,8 @@ pub(crate) struct Line {
     pub(crate) reading_ms: u64,
 }
 
-/// The captions from a recording's room whose speakers were being recorded at the time, in storage order.
+/// The captions from a recording's room whose speakers were being recorded at the time, in storage order. Those that
+/// reach into a cut of the index are left out.
 pub(crate) fn recorded_captions<'s>(
     state: &'s State,
     recording: &'s Recording,
@@ -119,10 +126,14 @@ pub(crate) fn recorded_captions<'s>(
             && caption.end >= recording.started_at
             && recording.ended_at.is_none_or(|end| caption.start <= end)
     };
+    let cuts = index.cuts().to_vec();
     let is_recorded = move |caption: &Caption| {
         let said = span_in(recording, caption);
         let overlaps = |track: &Span| track.start_ms <= said.end_ms && said.start_ms <= track.end_ms;
-        caption.participant.is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
+        !said.is_cut(&cuts)
+            && caption
+                .participant
+                .is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
     };
     with_ids(state.captions(recording.meeting)).filter(move |(_, caption)| is_within(caption) && is_recorded(caption))
 }

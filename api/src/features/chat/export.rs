@@ -3,11 +3,15 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::iter::once;
+use std::ops::Range;
 use std::sync::Arc;
+use std::time::Duration;
 
 use axum::Json;
 use plenary_calendar::zone::Zone;
-use plenary_directory::model::{ChatReader, DuplicateNames, MeetingId, Message, ParticipantId, Recording};
+use plenary_directory::model::{
+    ChatReader, Cut, DuplicateNames, MeetingId, Message, ParticipantId, Recording, Timestamp,
+};
 use plenary_directory::state::{ContentKind, Readable, State, Viewer};
 
 use super::fields::{RoomChoice, read_room};
@@ -60,6 +64,8 @@ pub(crate) struct Chat {
     viewer: Viewer,
     /// Only messages sent within this range.
     time: TimeRange,
+    /// No messages sent within these ranges.
+    left_out: Vec<Range<Timestamp>>,
     /// See [`Recording::marks_guests`].
     marks_guests: bool,
 }
@@ -82,7 +88,7 @@ pub(crate) async fn export(
     let state = request.check_read(consistency, ContentKind::Chat.readers()).await?;
     let (reader, viewer) = (request.chat_reader(&state, room)?, request.viewer(&state));
     let revision = state.revision();
-    let chat = Chat { state, meeting: request.id, reader, viewer, time, marks_guests: true };
+    let chat = Chat { state, meeting: request.id, reader, viewer, time, left_out: Vec::new(), marks_guests: true };
     let write = move || match format {
         Format::Text => chat.text(timezone, Vec::new()),
         Format::Csv => chat.csv(Dialect { timezone: Some(timezone), ..dialect }),
@@ -103,11 +109,21 @@ impl Chat {
         let reader = ChatReader { participant: None, room: recording.room };
         let time = TimeRange { from: Some(recording.started_at), to: recording.ended_at };
         let marks_guests = recording.marks_guests;
-        Self { viewer, state, meeting: recording.meeting, reader, time, marks_guests }
+        Self { viewer, state, meeting: recording.meeting, reader, time, left_out: Vec::new(), marks_guests }
+    }
+
+    /// Leaves out the messages that were sent during these cuts of a recording.
+    pub(crate) fn without(self, recording: &Recording, cuts: &[Cut]) -> Self {
+        let at = |ms| recording.started_at.after(Duration::from_millis(ms));
+        Self { left_out: cuts.iter().map(|cut| at(cut.start_ms)..at(cut.end_ms)).collect(), ..self }
     }
 
     fn messages(&self) -> impl Iterator<Item = (u64, &Message)> {
-        let is_wanted = |message: &Message| message.is_visible_to(self.reader) && self.time.contains(message.sent_at);
+        let is_wanted = |message: &Message| {
+            message.is_visible_to(self.reader)
+                && self.time.contains(message.sent_at)
+                && !self.left_out.iter().any(|time| time.contains(&message.sent_at))
+        };
         let sees = Message::filter(&self.state, &self.viewer);
         self.state.messages(self.meeting).filter(move |(_, message)| is_wanted(message) && sees(message))
     }

@@ -6,7 +6,7 @@ use super::view::SharedFile;
 use crate::http::personal_data::{Exported, Subject};
 
 pub(crate) fn files(
-    subject @ &Subject { state, meeting, id, users, is_own }: &Subject<'_>,
+    subject @ &Subject { state, meeting, id, users, is_own, .. }: &Subject<'_>,
 ) -> Vec<Exported<SharedFile>> {
     // All hosts who add slides without having joined have the same participant id.
     let is_their_slide = |file: &File| {

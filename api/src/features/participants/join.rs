@@ -8,8 +8,8 @@ pub(super) use self::admission::check_second_device;
 pub(crate) use self::request::{JoinRequest, MAX_NAME_LENGTH};
 use futures_util::future::OptionFuture;
 use plenary_directory::model::{
-    ConsentSource, Device, KeyId, Meeting, MeetingId, MeetingStatus, NameSource, Participant, ParticipantId,
-    ParticipantStatus, Permission, Role, Timestamp, UserKind,
+    Device, KeyId, Meeting, MeetingId, MeetingStatus, NameSource, Participant, ParticipantId, ParticipantStatus,
+    Permission, Role, Timestamp, UserKind,
 };
 use plenary_directory::state::{Applied, Command, State};
 use uuid::Uuid;
@@ -266,7 +266,7 @@ impl JoinRequest {
         let Applied::Joined { participant, role } = written.applied else { return Err(Problem::internal()) };
         if let Some(agrees) = self.recording_consent {
             let context = AuditContext { tenant: &tenant, actor: &actor, request: None };
-            give_consent(app, context, id, participant, ConsentSource::Program, agrees).await?;
+            give_consent(app, context, id, participant, agrees).await?;
         }
         if let Some(command) = program_consent(app, id, participant, self.streaming_consent) {
             app.propose(AuditContext { tenant: &tenant, actor: &actor, request: None }, Some(id), command).await?;

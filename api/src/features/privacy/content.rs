@@ -68,4 +68,6 @@ exported_content! {
         /// The questions that the person asked or answered.
         questions: Exported<QuestionInfo> = questions::personal_data::questions,
     }
+    // A summary is made from many people's captions, and names none of them as its author.
+    Summaries {}
 }

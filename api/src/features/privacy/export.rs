@@ -202,7 +202,8 @@ impl Export {
         let is_former = |user: &UserId| user.kind() == UserKind::External && users.first() != Some(user);
         let account = state.participant(meeting, id).and_then(Participant::account);
         let is_reusable = account.map_or_else(|| users.iter().any(is_former), is_former);
-        Subject { state, meeting, id, users, is_own: self.recipient == Recipient::ThePerson && !is_reusable }
+        let is_for_administrator = self.recipient != Recipient::ThePerson;
+        Subject { state, meeting, id, users, is_own: !is_for_administrator && !is_reusable, is_for_administrator }
     }
 
     fn with_items(mut self, identity: &PersonIdentity, found: &Found, actions: Vec<Item>) -> Self {

@@ -1,6 +1,8 @@
 //! Consent to being recorded.
 
-use plenary_directory::model::{ConsentAnswer, ConsentSource, MeetingId, ParticipantId, RecordingId};
+use plenary_directory::model::{
+    ConsentAnswer, ConsentSource, ExternalProcessing, MeetingId, ParticipantId, RecordingId,
+};
 use plenary_directory::state::{Command, ConsentCommand, ContentKind, State};
 
 use super::routes::{check_manager, find, read_choice};
@@ -37,6 +39,7 @@ pub(crate) async fn notice(
         consent_needed: state.needs_consent(id),
         live_captions: state.live_captions(id).is_some(),
         may_be_shared_with: AudienceName::ALL,
+        external_processing: app.settings.external_processing.filter(|_| state.records_jobs()).map(Into::into),
     };
     Ok(ApiResponse::new(state.revision(), notice))
 }
@@ -46,27 +49,29 @@ pub(crate) async fn answer(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<ApiResponse<GivenConsent>, Problem> {
-    let agrees = body.read(read_answer)?;
+    let (agrees, external) = body.read(read_answer)?;
     let state = request.check(Action::TakePart).await?;
     let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
     let context = request.requester.audit_context();
-    let revision = give_consent(&request.app, context, request.id, participant, ConsentSource::Person, agrees).await?;
+    let (meeting, answer, given_by) = (request.id, answer_of(agrees), ConsentSource::Person);
+    let command = Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by, external });
+    let revision = request.app.propose(context, Some(meeting), command).await?.revision;
     let message = if agrees { "You are recorded" } else { "You are not recorded" };
-    Ok(ApiResponse::new(revision, GivenConsent { consent: consent_name(answer_of(agrees)) }).with_message(message))
+    Ok(ApiResponse::new(revision, GivenConsent { consent: consent_name(answer) }).with_message(message))
 }
 
-/// Stores a participant's answer, and returns its revision. The answer reaches the audit trail before any of the
-/// participant's media is recorded.
+/// Stores the answer in a program's `recording_consent`, which never lets anything leave the cluster.
 pub(crate) async fn give_consent(
     app: &App,
     context: AuditContext<'_>,
     meeting: MeetingId,
     participant: ParticipantId,
-    given_by: ConsentSource,
     agrees: bool,
-) -> Result<u64, Problem> {
-    let command = ConsentCommand::Answer { meeting, participant, answer: answer_of(agrees), given_by };
-    Ok(app.propose(context, Some(meeting), Command::Consent(command)).await?.revision)
+) -> Result<(), Problem> {
+    let (answer, given_by) = (answer_of(agrees), ConsentSource::Program);
+    let command = ConsentCommand::Answer { meeting, participant, answer, given_by, external: None };
+    app.propose(context, Some(meeting), Command::Consent(command)).await?;
+    Ok(())
 }
 
 const fn answer_of(agrees: bool) -> ConsentAnswer {
@@ -112,10 +117,13 @@ async fn list_proofs(
     Ok(ApiResponse::new(state.revision(), MeetingConsents { consents: answers.collect() }).with_next_cursor(next))
 }
 
-pub(crate) fn read_answer(fields: &mut Fields<'_>) -> Option<bool> {
+pub(crate) fn read_answer(fields: &mut Fields<'_>) -> Option<(bool, Option<ExternalProcessing>)> {
     fields.about("consent", "Whether you consent to being recorded.");
     let agrees = fields.boolean("consent");
-    fields.require("consent", agrees)
+    fields.about("external_processing", "What may be sent to other servers, as in the notice. Default: nothing.");
+    let external = fields
+        .choice("external_processing", &[("text", ExternalProcessing::Text), ("speech", ExternalProcessing::Speech)]);
+    Some((fields.require("consent", agrees)?, external))
 }
 
 pub(crate) fn read_query(fields: &mut Fields<'_>) -> (Option<RecordingId>, Page<ParticipantId>) {

@@ -1,6 +1,6 @@
 //! The errors for rejected commands about recordings.
 
-use plenary_directory::state::{RECORDINGS_MAX, RecordingRejection};
+use plenary_directory::state::{CUTS_MAX, RECORDINGS_MAX, RecordingRejection};
 use plenary_protocol::ErrorCode;
 
 use crate::http::problem::{Code, Problem};
@@ -35,6 +35,34 @@ impl From<RecordingRejection> for Problem {
                 Code::Conflict,
                 "this recording was made before participants were told that hosts may share it: ask them, and pass \
                  on a download instead",
+            ),
+            RecordingRejection::NotPlayable => Self::new(
+                Code::Conflict,
+                "only a recording that can be played can be cut, transcribed or summarised: wait until it is `ready`",
+            ),
+            RecordingRejection::TooManyCuts => Self::of_field(
+                Code::ValidationFailed,
+                "cuts",
+                "out_of_range",
+                format!("a recording can have at most {CUTS_MAX} cuts, including deleted ones: join some of them"),
+            ),
+            RecordingRejection::NothingLeft => Self::of_field(
+                Code::ValidationFailed,
+                "cuts",
+                "out_of_range",
+                "`cuts` must leave at least a second of the recording: shorten them, or delete the recording",
+            ),
+            RecordingRejection::NotCut => Self::new(
+                Code::Conflict,
+                "only what is cut can be deleted for good: send stretches from the recording's current `cuts`",
+            ),
+            RecordingRejection::NoSummary => Self::new(
+                Code::Conflict,
+                "this recording has no summary, or it has changed since you read it: read it again with GET …/summary",
+            ),
+            RecordingRejection::LineNotFound => Self::new(
+                Code::NotFound,
+                "the transcript has no line with this id: take the `id` from GET …/recordings/:recording_id/transcript",
             ),
             RecordingRejection::TooMany => Self::new(
                 Code::Conflict,

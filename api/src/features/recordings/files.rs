@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use plenary_calendar::zone::Zone;
 use plenary_directory::model::{
-    Caption, DuplicateNames, Poll, PollId, Question, QuestionId, Recording, RecordingAccess, Whiteboard, WhiteboardId,
+    Caption, Cut, DuplicateNames, Poll, PollId, Question, QuestionId, Recording, RecordingAccess, Timestamp,
+    Whiteboard, WhiteboardId,
 };
 use plenary_directory::state::{Recorded as _, State, Viewer};
 use plenary_protocol::{PollInfo, PollKindName, QuestionInfo};
@@ -129,6 +130,7 @@ impl RecordingFile {
 pub(crate) struct FileSources<'a> {
     pub(crate) state: &'a Arc<State>,
     pub(crate) recording: &'a Recording,
+    /// The index with the reader's timeline; see [`super::cuts::timeline_for`].
     pub(crate) index: &'a RecordingIndex,
     /// The index of the composite video, needed only for subtitles and chapters. `None` if its nodes are offline.
     pub(crate) composed: Option<&'a RecordingIndex>,
@@ -197,7 +199,7 @@ impl FileSources<'_> {
     }
 
     fn chat(&self) -> Chat {
-        Chat::during(Arc::clone(self.state), self.recording, self.viewer())
+        Chat::during(Arc::clone(self.state), self.recording, self.viewer()).without(self.recording, &self.hidden_cuts())
     }
 
     /// Lazily maps the transcript's lines that match the search terms.
@@ -240,10 +242,12 @@ impl FileSources<'_> {
     }
 
     /// Subtitles for the composite video.
-    fn subtitles(&self) -> Parts {
+    pub(super) fn subtitles(&self) -> Parts {
         let (shown, duplicates) = (self.shown(), self.duplicates());
+        let cuts = self.composed.unwrap_or(self.index).cuts().to_vec();
         let cues = self.lines(&Words::default(), move |line, caption| {
-            let Span { start_ms, end_ms } = time_in_video(&shown, line.said)?;
+            // Hosts have the lines of the cuts too, but their video is cut like everyone's.
+            let Span { start_ms, end_ms } = time_in_video(&shown, line.said).filter(|_| !line.said.is_cut(&cuts))?;
             let speaker = Some(duplicates.display_name(caption.participant, &caption.name));
             Some(Cue { start_ms, end_ms: end_ms + line.reading_ms, speaker, text: caption.text.clone() })
         });
@@ -292,9 +296,16 @@ impl FileSources<'_> {
         }
     }
 
-    /// The polls that were open during the recording.
+    /// The cuts whose messages, polls, questions and whiteboards the reader does not get with the recording.
+    fn hidden_cuts(&self) -> Vec<Cut> {
+        if self.watcher.sees_all(self.state, self.recording.meeting) { Vec::new() } else { self.recording.all_cuts() }
+    }
+
+    /// The polls that were open during the recording, except those that were opened during a cut.
     fn polls(&self) -> impl Iterator<Item = PollInfo> + use<> {
-        let is_during = |poll: &&Poll| poll.belongs_to(self.recording);
+        let cuts = self.hidden_cuts();
+        let is_cut = |at: Timestamp| self.recording.is_cut(&cuts, at, at);
+        let is_during = |poll: &&Poll| poll.belongs_to(self.recording) && !poll.opened_at.is_some_and(is_cut);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<PollId> = state.polls(viewer.meeting).filter(is_during).map(|poll| poll.id).collect();
         ids.into_iter().filter_map(move |id| past_poll_info(&state, state.poll(viewer.meeting, id)?, &viewer))
@@ -302,7 +313,10 @@ impl FileSources<'_> {
 
     /// The questions that were asked during the recording.
     fn questions(&self) -> impl Iterator<Item = QuestionInfo> + use<> {
-        let is_during = |one: &&Question| one.belongs_to(self.recording);
+        let cuts = self.hidden_cuts();
+        let is_during = |one: &&Question| {
+            one.belongs_to(self.recording) && !self.recording.is_cut(&cuts, one.asked_at, one.asked_at)
+        };
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
         let ids: Vec<QuestionId> = state.questions(viewer.meeting).filter(is_during).map(|one| one.id).collect();
         let marks_guests = self.recording.marks_guests;
@@ -312,11 +326,16 @@ impl FileSources<'_> {
         })
     }
 
-    /// The whiteboards that existed in the recording's room during the recording.
+    /// The whiteboards that existed in the recording's room during the recording. It is not known when their elements were
+    /// drawn, so those that existed during a cut are left out.
     fn whiteboards(&self) -> impl Iterator<Item = &Whiteboard> {
-        let viewer = self.viewer();
+        let (viewer, last_cut) = (self.viewer(), self.hidden_cuts().pop());
+        let is_uncut = move |one: &&Whiteboard| {
+            last_cut.is_none_or(|cut| one.created_at.millis_since(self.recording.started_at) >= cut.end_ms)
+        };
         self.state
             .whiteboards(self.recording.meeting)
+            .filter(is_uncut)
             .filter(move |one| one.belongs_to(self.recording) && viewer.sees(self.state, *one))
     }
 }

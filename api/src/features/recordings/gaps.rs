@@ -40,6 +40,12 @@ fn missing_spans(state: &State, recording: &Recording) -> impl Iterator<Item = (
 /// The recording's full time range, including missing parts, and its gaps.
 pub(crate) fn timeline(state: &State, recording: &Recording, index: &RecordingIndex) -> (Span, Vec<Gap>) {
     let mut missing: Vec<(Span, MissingReason)> = missing_spans(state, recording).collect();
+    if !index.cuts().is_empty() {
+        missing = missing
+            .into_iter()
+            .flat_map(|(span, reason)| span.outside(index.cuts()).map(move |span| (span, reason)))
+            .collect();
+    }
     missing.sort_by_key(|(span, _)| span.start_ms);
     add_missing(index.span(), index.gaps(), &missing)
 }

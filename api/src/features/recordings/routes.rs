@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Recording, RecordingId, RoomId, Timestamp};
+use plenary_directory::model::{Cut, Recording, RecordingId, RoomId, Timestamp};
 use plenary_directory::state::{Command, RecordingCommand, RecordingPatch, RecordingRejection, State};
 use uuid::Uuid;
 
+use super::cuts::{hidden_cuts, media_without, read_cuts, timeline_for, timeline_of_composite};
+use super::demand::{self, read_demand};
 use super::files::FileSources;
 use super::media::{composed_index_of, index_of};
 use super::reader::Reader;
@@ -32,6 +34,9 @@ use crate::input::misnamed::ids_in;
 /// The maximum retention period of a recording, in days.
 const MAX_RETENTION_DAYS: u64 = 3650;
 
+/// The maximum length of a title in characters.
+const MAX_TITLE: usize = 200;
+
 const DAY: Duration = Duration::from_hours(24);
 
 const LIST_DESCRIPTION: &str = "Oldest first. Hosts, co-hosts and administrators see all recordings. Other \
@@ -45,7 +50,7 @@ const FILE_DESCRIPTION: &str = "Returns a track, the composite video, or a file 
     polls, questions or a whiteboard. GET …/recordings/{recording_id} lists the names, each with a `url` that \
     requires no token. Supports `Range`.";
 
-pub(crate) fn endpoints() -> [Endpoint; 15] {
+pub(crate) fn endpoints() -> [Endpoint; 16] {
     const RECORDINGS: &str = "/api/meeting/{meeting_id}/recordings";
     const RECORDING: &str = "/api/meeting/{meeting_id}/recordings/{recording_id}";
     const CONSENT: &str = "/api/meeting/{meeting_id}/recordings/consent";
@@ -104,11 +109,17 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
                 that was valid while that recording ran. These answers are kept as long as the recording, and \
                 administrators can read them too.",
         ),
-        Endpoint::get(RECORDING, "Get a recording", view, read).description(READ_DESCRIPTION),
+        Endpoint::get(RECORDING, "Get a recording", view, read).query(read_demand).description(READ_DESCRIPTION),
         Endpoint::patch(RECORDING, "Update a recording", manage, update).body(read_change).description(
             "Administrators can do this too, and only they can set `hold`. A hold prevents the deletion of the \
                 recording and changes to its content.",
         ),
+        Endpoint::post("/api/meeting/{meeting_id}/recordings/{recording_id}/purge", "Delete cuts for good", manage, purge)
+            .body(read_purge)
+            .description(
+                "Deletes the media and the captions of stretches that are cut. This can't be undone. The recording \
+                    can't be played until it has been rewritten. Administrators can do this, too.",
+            ),
         Endpoint::delete(RECORDING, "Delete a recording", manage, delete)
             .description("Also deletes its transcript. Administrators can do this, too."),
         Endpoint::get(
@@ -125,7 +136,10 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
             view,
             super::thumbnail::read,
         )
-        .description("A JPEG from the composite video. The body is empty if the recording has none."),
+        .description(
+            "A JPEG from the composite video. Without that video, a slide or a frame as JPEG or WebP. The body is empty \
+                if the recording has none.",
+        ),
         Endpoint::get(
             "/api/meeting/{meeting_id}/recordings/{recording_id}/files/{file_name}",
             "Get a file of a recording",
@@ -148,8 +162,8 @@ pub(crate) fn endpoints() -> [Endpoint; 15] {
     ]
 }
 
-fn read_list(fields: &mut Fields<'_>) -> Option<(TimeRange, Page<RecordingId>)> {
-    Some((TimeRange::read(fields), Page::read_or_all(fields)))
+fn read_list(fields: &mut Fields<'_>) -> Option<(TimeRange, Page<RecordingId>, bool)> {
+    Some((TimeRange::read(fields), Page::read_or_all(fields), read_demand(fields)))
 }
 
 async fn list(
@@ -158,12 +172,16 @@ async fn list(
     consistency: Consistency,
     query: Parameters,
 ) -> Result<Paged<MeetingRecordings>, Problem> {
-    let (time, page) = parameters(query, read_list)?;
+    let (time, page, composes) = parameters(query, read_list)?;
     let state = reader.state(consistency).await?;
     let after = page.after().copied();
     let later = reader.visible(&state).skip_while(|(one, _)| after.is_some_and(|after| one.id <= after));
     let later = later.filter(|(one, _)| time.overlaps(one.started_at, one.ended_at));
     let (recordings, next) = page.take_from(later, |(one, _)| one.id);
+    if composes {
+        let newest_first: Vec<&Recording> = recordings.iter().rev().map(|(one, _)| *one).collect();
+        demand::request(&reader.app, &state, newest_first).await;
+    }
     let view = |(one, watcher)| {
         ViewBuilder { app: &reader.app, site: &site, state: &state, watcher, known_id: reader.known_id }.summary(one)
     };
@@ -176,14 +194,22 @@ async fn read(
     reader: Reader,
     site: Site,
     consistency: Consistency,
+    query: Parameters,
 ) -> Result<ApiResponse<RecordingDetails>, Problem> {
+    let composes = parameters(query, |fields| Some(read_demand(fields)))?;
     let (state, recording, watcher) = reader.find(consistency, id).await?;
     let (app, recording) = (&reader.app, &recording);
-    let index = index_of(app, &state, recording).await?;
+    if composes {
+        demand::request(app, &state, [recording]).await;
+    }
+    let whole = index_of(app, &state, recording).await?;
+    let index = timeline_for(&state, recording, watcher, &whole);
+    let media = media_without(&whole, &hidden_cuts(&state, recording, watcher));
     let views = ViewBuilder { app, site: &site, state: &state, watcher, known_id: reader.known_id };
     let composed = composed_index_of(app, &state, recording).await.ok();
+    let composed = composed.map(|whole| timeline_of_composite(recording, &whole));
     let sources = FileSources { state: &state, recording, index: &index, composed: composed.as_deref(), watcher };
-    Ok(ApiResponse::new(state.revision(), views.details(&sources, reader.request())))
+    Ok(ApiResponse::new(state.revision(), views.details(&sources, &media, reader.request())))
 }
 
 async fn transcript(
@@ -196,6 +222,7 @@ async fn transcript(
     let (state, recording, watcher) = reader.find(consistency, id).await?;
     let (index, revision) = (index_of(&reader.app, &state, &recording).await?, state.revision());
     let write = move || {
+        let index = timeline_for(&state, &recording, watcher, &index);
         let sources = FileSources { state: &state, recording: &recording, index: &index, composed: None, watcher };
         sources.transcript_json(&words).success()
     };
@@ -291,7 +318,7 @@ async fn update(
     site: Site,
     body: JsonObject,
 ) -> Result<ApiResponse<Option<RecordingView>>, Problem> {
-    let RecordingChange { is_held, days, composes } = body.read_update(read_change)?;
+    let RecordingChange { is_held, days, composes, title, cuts } = body.read_update(read_change)?;
     let watcher = check_manager(&request).await?;
     // If the question is not found locally, use a linearizable read, because the local state may lag behind.
     let state = request.app.directory().read_linearizable().await?;
@@ -303,12 +330,28 @@ async fn update(
     let since = recording.ended_at.unwrap_or(recording.started_at);
     let delete_at = days.map(|days| days.map(|days| later(since, days)));
     let (meeting, recording) = (request.id, recording.id);
-    let patch = RecordingPatch { is_held, delete_at, composes };
+    let patch = RecordingPatch { is_held, delete_at, composes, title, cuts };
     let revision = propose(&request, 0, RecordingCommand::Update { meeting, recording, patch }).await?;
     let state = request.app.directory().read_local();
     let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher, known_id: request.id };
     let view = state.recording(meeting, recording).map(|one| views.summary(one));
     Ok(ApiResponse::new(revision, view).with_message("Recording updated"))
+}
+
+async fn purge(
+    IdInMeeting(id): IdInMeeting<RecordingId>,
+    request: ParticipantRequest,
+    site: Site,
+    body: JsonObject,
+) -> Result<ApiResponse<Option<RecordingView>>, Problem> {
+    let cuts = body.read(read_purge)?;
+    let watcher = check_manager(&request).await?;
+    let (meeting, recording) = (request.id, id.ok_or(RecordingRejection::NotFound)?);
+    let revision = propose(&request, 0, RecordingCommand::Purge { meeting, recording, cuts }).await?;
+    let state = request.app.directory().read_local();
+    let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher, known_id: request.id };
+    let view = state.recording(meeting, recording).map(|one| views.summary(one));
+    Ok(ApiResponse::new(revision, view).with_message("Cuts deleted"))
 }
 
 /// Deletes a recording. Succeeds if the recording is already gone, for example because the request is a retry.
@@ -382,12 +425,21 @@ fn read_search(fields: &mut Fields<'_>) -> Words {
     Words::new(&fields.text("q", 0..=200).unwrap_or_default())
 }
 
+fn read_purge(fields: &mut Fields<'_>) -> Option<Vec<Cut>> {
+    fields.about("cuts", "The stretches to delete, from the recording's `cuts`.");
+    let cuts = read_cuts(fields);
+    fields.require("cuts", cuts)
+}
+
 /// Changes to a recording. Omitted fields are unchanged.
 struct RecordingChange {
     is_held: Option<bool>,
     /// The retention period in days; `Some(None)` keeps the recording for as long as the meeting exists.
     days: Option<Option<u64>>,
     composes: Option<bool>,
+    /// Empty to remove the title.
+    title: Option<String>,
+    cuts: Option<Vec<Cut>>,
 }
 
 fn read_change(fields: &mut Fields<'_>) -> Option<RecordingChange> {
@@ -401,5 +453,11 @@ fn read_change(fields: &mut Fields<'_>) -> Option<RecordingChange> {
     let days = fields.protective(Protective::always("retention_days"), |fields, name| {
         fields.removable(name, |fields| fields.integer(name, 1..=MAX_RETENTION_DAYS))
     });
-    Some(RecordingChange { is_held, days, composes })
+    fields.about("title", "The title; `null` for none.");
+    fields.about(
+        "cuts",
+        "The stretches that only hosts, co-hosts and administrators get. Replaces those that are not deleted.",
+    );
+    let title = fields.removable("title", |fields| fields.text("title", 0..=MAX_TITLE)).map(Option::unwrap_or_default);
+    Some(RecordingChange { is_held, days, composes, title, cuts: read_cuts(fields) })
 }

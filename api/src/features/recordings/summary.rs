@@ -33,9 +33,11 @@ pub(crate) fn is_latest(state: &State, recording: &Recording) -> bool {
 pub(crate) fn composed_file(recording: &Recording) -> Option<FileId> {
     let file = match recording.composition {
         Composition::Ready(file) => Some(file),
-        Composition::None | Composition::Waiting | Composition::Composing { .. } | Composition::Failed(_) => {
-            recording.former.map(|former| former.file)
-        }
+        Composition::None
+        | Composition::OnDemand
+        | Composition::Waiting
+        | Composition::Composing { .. }
+        | Composition::Failed(_) => recording.former.map(|former| former.file),
     };
     file.filter(|_| recording.status == RecordingStatus::Ready)
 }

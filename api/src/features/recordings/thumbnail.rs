@@ -1,32 +1,35 @@
-//! `GET …/recordings/:recording_id/thumbnail`: the picture at the end of the composite video.
+//! `GET …/recordings/:recording_id/thumbnail`: the picture at the end of the composite video, or else one of the playback.
 
 use std::ops::Range;
+use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
 use axum::response::Response;
 use futures_util::TryStreamExt;
-use plenary_directory::model::{RecordingId, StoredObject};
+use plenary_directory::model::StoredObject;
 use plenary_recording::thumbnail;
 
 use super::content::finish;
-use super::reader::Reader;
+use super::file_request::FileRequest;
+use super::playback::{Source, picture};
 use super::summary::composed_file;
-use crate::http::caller::IdInMeeting;
 use crate::http::content::ContentRequest;
 use crate::http::problem::Problem;
 use crate::http::response::StoredFile;
 use crate::http::revision::Consistency;
 use crate::ports::storage::{Storage, StorageError};
 
+/// The last segment of the route, which is also what its keys are for.
+pub(crate) const THUMBNAIL: &str = "thumbnail";
+
 /// Having no thumbnail is no error, because lists ask for that of every recording.
 pub(super) async fn read(
-    IdInMeeting(id): IdInMeeting<RecordingId>,
-    reader: Reader,
+    request: FileRequest,
     consistency: Consistency,
     wanted: ContentRequest,
 ) -> Result<StoredFile, Problem> {
-    let (state, recording, _) = reader.find(consistency, id).await?;
-    let storage = &*reader.app.downloads;
+    let (app, (state, recording, _)) = (&request.reader.app, request.find(THUMBNAIL, consistency).await?);
+    let storage = &*app.downloads;
     let mut response = Response::new(Body::empty());
     if let Some(file) = composed_file(&recording)
         && let Some(video) = state.object(recording.meeting, file)
@@ -34,6 +37,10 @@ pub(super) async fn read(
     {
         let read = |part: Range<u64>| storage.read(video.clone(), picture.start + part.start..picture.start + part.end);
         response = wanted.respond(&file.to_string(), picture.end - picture.start, read).await?;
+    } else if composed_file(&recording).is_none()
+        && let Some(picture) = picture(&Source::new(app, Arc::clone(&state), recording), wanted).await?
+    {
+        return Ok(picture);
     }
     Ok(finish(response, "thumbnail.jpg", "image/jpeg"))
 }

@@ -10,14 +10,41 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use axum::body::Bytes;
-use futures_util::{StreamExt, stream};
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, RecordedPart, Recording, RecordingId, StoredObject};
 use plenary_directory::state::{Need, State};
 use plenary_recording::{Piece, Track, TrackFile};
 
 use super::media::deleted;
+use crate::app::App;
 use crate::ports::storage::{Content, Storage, StorageError};
+
+/// How many pieces [`StoredParts::read_each`] reads at the same time.
+const MAX_CONCURRENT_READS: usize = 8;
+
+/// Reads pieces of a recording's parts into memory.
+#[derive(Clone, Copy)]
+pub struct StoredParts<'a> {
+    pub storage: &'a Arc<dyn Storage>,
+    pub directory: &'a Arc<dyn Directory>,
+    pub state: &'a State,
+    pub recording: &'a Recording,
+}
+
+impl StoredParts<'_> {
+    /// # Errors
+    /// If the storage fails, or the recording was deleted in the meantime.
+    pub async fn read(self, piece: Piece) -> Result<Vec<u8>, StorageError> {
+        let content = read_file(self.storage, self.directory, self.state, self.recording, &piece.into(), 0..u64::MAX)?;
+        Ok(content.try_collect::<Vec<Bytes>>().await.map_err(StorageError::Interrupted)?.concat())
+    }
+
+    /// The content of each piece, in their order.
+    pub(super) fn read_each(self, pieces: Vec<Piece>) -> impl Stream<Item = Result<Vec<u8>, StorageError>> {
+        stream::iter(pieces).map(move |piece| self.read(piece)).buffered(MAX_CONCURRENT_READS)
+    }
+}
 
 /// The source of one piece of a track's file.
 enum Source {
@@ -89,6 +116,21 @@ pub fn read_file(
         Ok(download.next_chunk().await?.map(|chunk| (chunk, download)))
     });
     Ok(chunks.boxed())
+}
+
+/// Ends a response once `is_current` no longer holds for its recording. A player keeps one open for as long as it plays.
+pub(super) fn while_current(
+    app: &App,
+    (meeting, id): (MeetingId, RecordingId),
+    content: Content,
+    is_current: impl Fn(&Recording) -> bool + Send + 'static,
+) -> Content {
+    let app = app.clone();
+    let check = move |chunk: io::Result<Bytes>| {
+        let is_current = app.directory().read_local().recording(meeting, id).is_some_and(&is_current);
+        if is_current { chunk } else { Err(io::Error::other("the recording has changed")) }
+    };
+    content.map(check).boxed()
 }
 
 /// The most memory that [`read_file`] needs for its list of sources.

@@ -1,20 +1,22 @@
 //! The JSON representation of recordings. Links in it are signed for the individual caller.
 
 use plenary_directory::model::{
-    Composition, Consent, ConsentSource, MeetingId, Participant, ParticipantId, Recording, RecordingAccess,
-    RecordingId, RoomId, Timestamp, WhiteboardId,
+    Composition, Consent, ConsentSource, ExternalProcessing, MeetingId, Participant, ParticipantId, Recording,
+    RecordingAccess, RecordingId, RoomId, Timestamp, WhiteboardId,
 };
 use plenary_directory::state::{Job, Queue, State};
 use plenary_protocol::{ConsentName, RecordingState, SourceName};
-use plenary_recording::{Chapter, Codec, Span, Track, Whiteboard};
+use plenary_recording::{Chapter, Codec, RecordingIndex, Span, Track, Whiteboard};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::cuts::RecordingCut;
 use super::files::{COMPOSED, FileSources, Subject};
 use super::gaps::{MissingReason, missing, timeline};
 use super::routes::is_administrator;
 use super::shares::{AudienceName, ShareView};
 use super::summary::{composed_file, consent_name, is_latest, recorded_millis, status_name};
+use super::transcription::RecordingJob;
 use crate::app::App;
 use crate::auth::recordings::Watcher;
 use crate::auth::{Action, RecordingLink};
@@ -28,7 +30,10 @@ use crate::rounding::one_decimal;
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct RecordingRecord {
     id: RecordingId,
+    /// The title that a host has given it.
+    title: Option<String>,
     r#type: RecordingType,
+    /// Without the cuts that the caller does not get.
     duration_seconds: u64,
     size_mb: f64,
     /// When the recording ended, or when it started if it is still running.
@@ -50,6 +55,9 @@ pub(crate) struct RecordingRecord {
     delete_at: Option<Timestamp>,
     /// An administrator has placed a hold, which prevents deletion.
     hold: bool,
+    /// The stretches that are cut out, in order. Only for hosts, co-hosts and administrators.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cuts: Option<Vec<RecordingCut>>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -66,6 +74,9 @@ pub(crate) struct CompositionProgress {
     percent: u8,
     /// Why it failed, or why it is still waiting.
     problem: Option<String>,
+    /// Present, and `true`, if the video waits because nobody had asked for it before this request.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    on_demand: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -81,10 +92,16 @@ pub(crate) enum CompositionStatus {
 impl RecordingRecord {
     /// The recording as hosts see it.
     pub(crate) fn new(state: &State, recording: &Recording, now: Timestamp) -> Self {
-        let duration_ms =
-            if recording.status.is_running() { recorded_millis(recording, now) } else { recording.duration_ms };
+        let duration_ms = if recording.status.is_running() {
+            recorded_millis(recording, now)
+        } else {
+            recording.duration_without(recording.deleted_cuts())
+        };
+        let on_demand = recording.composition == Composition::OnDemand;
         let (status, percent, problem) = match &recording.composition {
             Composition::None => (CompositionStatus::None, 0, None),
+            // A program that waits for the video must not take this for a final status.
+            Composition::OnDemand => (CompositionStatus::Waiting, 0, None),
             Composition::Waiting => {
                 let problem = state.job_problem(Job::of_recording(Queue::Composites, recording), now);
                 (CompositionStatus::Waiting, 0, problem.map(str::to_owned))
@@ -95,6 +112,7 @@ impl RecordingRecord {
         };
         Self {
             id: recording.id,
+            title: recording.title().map(str::to_owned),
             r#type: if recording.video { RecordingType::Video } else { RecordingType::Audio },
             duration_seconds: duration_ms / 1000,
             size_mb: one_decimal(recording.size, 1_000_000),
@@ -107,9 +125,10 @@ impl RecordingRecord {
             room_name: Some(recording.room_name.clone()).filter(|name| !name.is_empty()),
             problem: recording.problem.clone(),
             missing: missing(state, recording),
-            composition: CompositionProgress { status, percent, problem },
+            composition: CompositionProgress { status, percent, problem, on_demand },
             delete_at: state.deletion_time(recording),
             hold: recording.is_held,
+            cuts: Some(RecordingCut::all(recording)),
         }
     }
 }
@@ -138,6 +157,9 @@ pub(crate) struct RecordingView {
     /// What those who attended may do with it. Only for hosts, co-hosts and administrators; absent if that is `tracks`.
     #[serde(skip_serializing_if = "Option::is_none")]
     attendee_access: Option<RecordingAccess>,
+    /// Present while the recording is being transcribed, or waits for that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    transcription: Option<RecordingJob>,
 }
 
 /// Responses name an access only if it is less than everything.
@@ -171,6 +193,8 @@ pub(crate) struct RecordingDetails {
     files: Vec<RecordedFile>,
     /// The caller can change and delete the recording.
     can_change: bool,
+    /// The caller can have the speech transcribed that has no lines yet.
+    can_transcribe: bool,
     /// A renewed room token, so that callers who sent one can keep watching. Tokens are renewed for up to 12 hours
     /// after the caller joined or last took part.
     access_token: Option<String>,
@@ -241,7 +265,7 @@ pub(crate) struct RecordedTrack {
 /// The codec of a recorded track.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-enum RecordedTrackCodec {
+pub(super) enum RecordedTrackCodec {
     Opus,
     Vp8,
     Vp9,
@@ -324,6 +348,29 @@ pub(crate) struct RecordingNotice {
     pub(crate) live_captions: bool,
     /// The audiences with which hosts can share recordings. Tell people about them when you ask for consent.
     pub(crate) may_be_shared_with: [AudienceName; 3],
+    /// What is sent to other servers, which the operator has named; absent if nothing is. Tell people so when you ask
+    /// for consent, and send this value with their answer.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) external_processing: Option<ExternalProcessingName>,
+}
+
+/// `text`: a person's lines of the transcript and their name, for a summary. `speech`: also their recorded speech, for
+/// a transcript.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "ExternalProcessing")]
+pub(crate) enum ExternalProcessingName {
+    Text,
+    Speech,
+}
+
+impl From<ExternalProcessing> for ExternalProcessingName {
+    fn from(processing: ExternalProcessing) -> Self {
+        match processing {
+            ExternalProcessing::Text => Self::Text,
+            ExternalProcessing::Speech => Self::Speech,
+        }
+    }
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -349,6 +396,9 @@ pub(crate) struct ConsentView {
     consent: Option<ConsentName>,
     answered_at: Option<Timestamp>,
     given_by: Option<ConsentGiver>,
+    /// What may be sent to other servers; absent if nothing may.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    external_processing: Option<ExternalProcessingName>,
 }
 
 /// Who gave the consent: `program` if a client sent it when joining, otherwise `person`.
@@ -371,6 +421,7 @@ impl ConsentView {
                 ConsentSource::Person => ConsentGiver::Person,
                 ConsentSource::Program => ConsentGiver::Program,
             }),
+            external_processing: consent.and_then(|consent| consent.external).map(Into::into),
         }
     }
 }
@@ -378,6 +429,11 @@ impl ConsentView {
 /// The player page of a recording, under the id of its meeting or of its share.
 pub(crate) fn page_url(app: &App, site: &Site, under: MeetingId, recording: RecordingId) -> String {
     site.link(app, &format!("/m/{under}/recordings/{recording}"))
+}
+
+/// The address that opens a player page at a moment.
+pub(crate) fn url_at(page_url: &str, time_ms: u64) -> String {
+    format!("{page_url}?t={}.{:03}", time_ms / 1_000, time_ms % 1_000)
 }
 
 /// The player page of the latest recording in the meeting's latest occurrence. The main room takes precedence.
@@ -399,28 +455,40 @@ pub(crate) struct ViewBuilder<'a> {
 
 impl ViewBuilder<'_> {
     /// The id for links. The audience of a share must not learn the meeting's id from them.
-    const fn id_in_links(&self, recording: &Recording) -> MeetingId {
+    pub(super) const fn id_in_links(&self, recording: &Recording) -> MeetingId {
         if self.watcher.is_by_share() { self.known_id } else { recording.meeting }
+    }
+
+    pub(crate) fn page_url(&self, recording: &Recording) -> String {
+        page_url(self.app, self.site, self.id_in_links(recording), recording.id)
     }
 
     /// A link to a file of a recording, valid for this caller for five minutes.
     fn link(&self, recording: &Recording, file: &str) -> Option<String> {
+        self.signed_link(recording, &format!("files/{file}"), file)
+    }
+
+    /// A link to a `path` below the recording, whose key is for `file`.
+    pub(super) fn signed_link(&self, recording: &Recording, path: &str, file: &str) -> Option<String> {
         let (app, meeting, id) = (self.app, self.id_in_links(recording), recording.id);
         let link = RecordingLink { meeting, recording: id, file: file.to_owned(), watcher: self.watcher };
         let key = app.tokens.issue_recording_link(&link, app.services.clock.now()).ok()?;
-        Some(self.site.link(app, &format!("/api/meeting/{meeting}/recordings/{id}/files/{file}?key={key}")))
+        Some(self.site.link(app, &format!("/api/meeting/{meeting}/recordings/{id}/{path}?key={key}")))
     }
 
     pub(crate) fn summary(&self, recording: &Recording) -> RecordingView {
         let app = self.app;
-        let page_url = page_url(app, self.site, self.id_in_links(recording), recording.id);
+        let page_url = self.page_url(recording);
         let access = self.watcher.access(self.state, recording);
         let composed = composed_file(recording).filter(|_| access >= Some(RecordingAccess::Download));
         let composed = composed.and_then(|_| self.link(recording, COMPOSED));
         let (now, is_host) = (app.services.clock.now(), self.watcher.sees_all(self.state, recording.meeting));
         let mut record = RecordingRecord::new(self.state, recording, now);
         if !is_host {
-            record.problem = None;
+            (record.problem, record.cuts) = (None, None);
+            if !recording.undoable_cuts().is_empty() {
+                record.duration_seconds = recording.duration_without(&recording.all_cuts()) / 1000;
+            }
         }
         let by_share = self.watcher.is_by_share();
         if by_share {
@@ -440,11 +508,18 @@ impl ViewBuilder<'_> {
             by_share,
             access: if_limited(access),
             attendee_access: if_limited(meeting.map(|meeting| self.state.attendee_access(recording, meeting))),
+            transcription: RecordingJob::new(self.state, Queue::Transcripts, recording, now, is_host)
+                .filter(|_| app.settings.transcribes),
         }
     }
 
-    /// `request` is `None` for a caller who has only a link.
-    pub(crate) fn details(&self, sources: &FileSources<'_>, request: Option<&ParticipantRequest>) -> RecordingDetails {
+    /// `request` is `None` for a caller who has only a link. `media` has the tracks and whiteboards that the caller gets.
+    pub(crate) fn details(
+        &self,
+        sources: &FileSources<'_>,
+        media: &RecordingIndex,
+        request: Option<&ParticipantRequest>,
+    ) -> RecordingDetails {
         let FileSources { recording, index, composed, .. } = *sources;
         let (whole, gaps) = timeline(self.state, recording, index);
         let gaps = gaps.into_iter().map(|gap| RecordedGap { span: gap.span.into(), missing: gap.missing });
@@ -461,8 +536,10 @@ impl ViewBuilder<'_> {
             }
         });
         let has_tracks = self.watcher.may(RecordingAccess::Tracks, self.state, recording);
-        let tracks = index.tracks().iter().filter(|_| has_tracks);
-        let whiteboards = index.whiteboards().iter().filter(|_| has_tracks);
+        let tracks = media.tracks().iter().filter(|track| has_tracks && !media.is_inset(track));
+        let whiteboards = media.whiteboards().iter().filter(|_| has_tracks);
+        let can_change =
+            is_administrator(self.watcher) || request.is_some_and(|one| one.may(self.state, Action::ManageStoredData));
         RecordingDetails {
             recording: self.summary(recording),
             meeting_name: self.state.meeting(recording.meeting).map(|meeting| meeting.name.clone()),
@@ -473,8 +550,8 @@ impl ViewBuilder<'_> {
             screens: index.screens().into_iter().map(chapter).collect(),
             whiteboards: whiteboards.map(|one| self.whiteboard(recording, one)).collect(),
             files: files.collect(),
-            can_change: is_administrator(self.watcher)
-                || request.is_some_and(|one| one.may(self.state, Action::ManageStoredData)),
+            can_change,
+            can_transcribe: can_change && self.app.settings.transcribes,
             access_token: request
                 .filter(|one| one.may(self.state, Action::ViewRecordings))
                 .and_then(|one| one.renewed_token(self.state)),

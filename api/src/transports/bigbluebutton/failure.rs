@@ -1,12 +1,14 @@
-//! Failed calls, as XML for programs and as a page for people.
+//! Failed calls, as XML or JSON for programs, and as a page for people.
 
 use std::time::Duration;
 
-use axum::http::StatusCode;
+use axum::Json;
 use axum::http::header::{CONTENT_SECURITY_POLICY, RETRY_AFTER};
+use axum::http::{HeaderName, StatusCode};
 use axum::response::{Html, IntoResponse, Response};
 use plenary_input::text::shortened;
 use quick_xml::escape::partial_escape;
+use serde_json::json;
 
 use super::xml::Xml;
 use crate::http::file::POLICY;
@@ -33,6 +35,16 @@ impl Failure {
 
     pub(super) fn no_meeting() -> Self {
         Self::new("notFound", "this meeting has ended or has not started: open it again from your course or room")
+    }
+
+    /// For the calls whose answer is JSON.
+    pub(super) fn json(self) -> Response {
+        let failed = json!({"response": {"returncode": "FAILED", "messageKey": self.key, "message": self.message}});
+        (self.status, self.retry_header(), Json(failed)).into_response()
+    }
+
+    fn retry_header(&self) -> Option<[(HeaderName, String); 1]> {
+        self.retry_after.map(|after| [(RETRY_AFTER, after.as_secs().max(1).to_string())])
     }
 
     pub(super) fn page(self) -> Response {
@@ -65,8 +77,7 @@ impl<T: Into<Problem>> From<T> for Failure {
 
 impl IntoResponse for Failure {
     fn into_response(self) -> Response {
-        let retry_after = self.retry_after.map(|after| [(RETRY_AFTER, after.as_secs().max(1).to_string())]);
-        (self.status, retry_after, Xml::default().text("returncode", "FAILED").message(self.key, &self.message))
+        (self.status, self.retry_header(), Xml::default().text("returncode", "FAILED").message(self.key, &self.message))
             .into_response()
     }
 }

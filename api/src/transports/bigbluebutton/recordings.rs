@@ -6,14 +6,21 @@ use std::collections::BTreeSet;
 
 use plenary_directory::model::{Meeting, MeetingId, Recording, RecordingAccess, RecordingStatus, Right};
 use plenary_directory::state::{
-    CallbackKind, Command, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand,
+    CallbackKind, Command, Need, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand,
 };
+use serde_json::{Value, json};
 
 use super::call::Call;
 use super::failure::Failure;
 use super::xml::Xml;
-use crate::features::integrations::Playback;
+use crate::archives::IfUnreadable;
+use crate::features::captions::view::{Words, transcript};
+use crate::features::integrations::{Playback, preview_url};
 use crate::features::platforms::rooms;
+use crate::features::recordings::cuts::timeline_of_composite;
+use crate::features::recordings::media::index_of;
+use crate::features::recordings::subtitles::SUBTITLES;
+use crate::features::recordings::thumbnail::THUMBNAIL;
 
 /// A recording of the caller's application that has ended and has not failed.
 struct Listed<'s> {
@@ -73,6 +80,12 @@ impl<'s> Listed<'s> {
             .text("type", "presentation")
             .text("url", call.integration.playback_url(&call.app, &call.site, recording, playback))
             .text("length", recording.recorded_ms().div_ceil(60_000).max(1));
+        let has_preview = recording.video && *state == "published";
+        let format = if has_preview {
+            format.preview(&preview_url(&call.app, &call.site, recording, THUMBNAIL))
+        } else {
+            format
+        };
         Xml::default()
             .text("recordID", meeting.id)
             .text("meetingID", &origin.room)
@@ -128,6 +141,27 @@ fn named(call: &Call) -> Result<Vec<Listed<'_>>, Failure> {
         return Err(Failure::new("notFound", "there is no such recording: take the `recordID` from `getRecordings`"));
     }
     Ok(found)
+}
+
+/// The transcript of a published recording, if it has one. This call's answer is JSON.
+pub(super) async fn text_tracks(call: &Call) -> Result<Value, Failure> {
+    let (Call { app, site, .. }, mut tracks) = (call, Vec::new());
+    for Listed { recording, .. } in named(call)?.into_iter().take(1).filter(|one| one.state == "published") {
+        let read = async {
+            let state = app.directory().read_local();
+            let index = timeline_of_composite(recording, &index_of(app, &state, recording).await?);
+            let lines = transcript(&state, recording, &index, &Words::default());
+            let language = lines.iter().find_map(|line| line.id.find(&state, recording.meeting)?.language.clone());
+            Ok::<_, Failure>((!lines.is_empty()).then(|| language.unwrap_or_else(|| "und".to_owned())))
+        };
+        let need = Need::transcript(recording.id);
+        if let Some(lang) = app.archives.about(recording.meeting, need, IfUnreadable::Fail, read).await?? {
+            let href = preview_url(app, site, recording, SUBTITLES);
+            tracks
+                .push(json!({"href": href, "kind": "captions", "label": "Transcript", "lang": lang, "source": "live"}));
+        }
+    }
+    Ok(json!({"response": {"returncode": "SUCCESS", "tracks": tracks}}))
 }
 
 pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {

@@ -27,6 +27,12 @@ impl Xml {
         self
     }
 
+    /// A recording's preview. Moodle needs all three attributes.
+    pub(super) fn preview(self, url: &str) -> Self {
+        let image = Self(format!(r#"<image alt="" height="99" width="176">{}</image>"#, partial_escape(url)));
+        self.child("preview", Self::default().child("images", image))
+    }
+
     pub(super) fn list(self, name: &str, item: &str, items: impl IntoIterator<Item = Self>) -> Self {
         self.child(name, items.into_iter().fold(Self::default(), |list, one| list.child(item, one)))
     }

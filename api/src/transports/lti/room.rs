@@ -8,11 +8,12 @@ use axum::http::request::Parts;
 use plenary_directory::model::{
     NameSource, Recording, RecordingAccess, RecordingId, RecordingStatus, Role, TenantId, Timestamp, UserId,
 };
-use plenary_directory::state::{Command, RecordingRejection, ShareCommand, State};
+use plenary_directory::state::{Command, Need, RecordingRejection, ShareCommand, State};
 use serde::Serialize;
 
 use super::{ROOM_PAGE, registration};
 use crate::app::App;
+use crate::archives::IfUnreadable;
 use crate::auth::credential::Credential;
 use crate::auth::lti::{Launch, LtiToken};
 use crate::client_address::ClientAddress;
@@ -21,6 +22,7 @@ use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::features::platforms::rooms;
 use crate::http::body::JsonObject;
 use crate::http::caller::{bearer_token, count_anonymous, count_request};
+use crate::http::fields::Fields;
 use crate::http::origin::Site;
 use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, MessageResponse};
@@ -50,6 +52,7 @@ pub(super) struct RoomView {
 #[derive(Serialize)]
 struct RecordingView {
     id: RecordingId,
+    title: Option<String>,
     started_at: Timestamp,
     duration_seconds: u64,
     breakout_room: Option<String>,
@@ -63,7 +66,7 @@ pub(super) struct Running {
 }
 
 #[derive(Serialize)]
-pub(super) struct Joined {
+pub(super) struct Link {
     url: String,
 }
 
@@ -103,6 +106,16 @@ impl Visitor {
         meetings.flat_map(|meeting| self.state.recordings(meeting)).filter(|one| one.status == RecordingStatus::Ready)
     }
 
+    fn managed_recording(&self, id: &str) -> Result<&Recording, Problem> {
+        if !self.launch.is_instructor {
+            return Err(Problem::new(
+                Code::AccessDenied,
+                "only instructors can publish and edit recordings: ask one of them",
+            ));
+        }
+        Ok(self.recordings().find(|one| one.id.to_string() == id).ok_or(RecordingRejection::NotFound)?)
+    }
+
     /// `None` if the visitor may not see the recording.
     fn view(&self, app: &App, site: &Site, recording: &Recording) -> Option<RecordingView> {
         let meeting = self.state.listed_meeting(recording.meeting)?;
@@ -111,8 +124,9 @@ impl Visitor {
         let playback = if self.launch.is_instructor { Playback::ForHost(&self.user) } else { Playback::Temporary };
         (published || self.launch.is_instructor).then(|| RecordingView {
             id: recording.id,
+            title: recording.title().map(str::to_owned),
             started_at: recording.started_at,
-            duration_seconds: recording.duration_ms / 1000,
+            duration_seconds: recording.duration_without(&recording.all_cuts()) / 1000,
             breakout_room: recording.room.map(|_| recording.room_name.clone()),
             published,
             url: self.integration.playback_url(app, site, recording, playback),
@@ -144,7 +158,7 @@ pub(super) async fn join(
     site: Site,
     Visitor { launch, integration, state, .. }: Visitor,
     body: JsonObject,
-) -> Result<ApiResponse<Joined>, Problem> {
+) -> Result<ApiResponse<Link>, Problem> {
     let source = if launch.name.is_some() { NameSource::Application } else { NameSource::Typed };
     let name = body.read(|fields| {
         let typed = fields.text("name", 1..=MAX_NAME_LENGTH);
@@ -161,22 +175,38 @@ pub(super) async fn join(
         return_url: Some(site.link(&app, ROOM_PAGE)),
         ..LinkRequest::new(launch.user, name, source, role)
     };
-    Ok(ApiResponse::without_revision(Joined { url: integration.link(&app, &site, meeting, request).await?.url }))
+    Ok(ApiResponse::without_revision(Link { url: integration.link(&app, &site, meeting, request).await?.url }))
 }
 
 /// `POST /lti/publish`.
 pub(super) async fn publish(app: App, visitor: Visitor, body: JsonObject) -> Result<MessageResponse, Problem> {
     let (id, published) = body.read(|fields| {
-        let (id, published) = (fields.text("recording_id", 1..=100), fields.boolean("published"));
-        fields.require("recording_id", id).zip(fields.require("published", published))
+        let (id, published) = (read_recording(fields), fields.boolean("published"));
+        id.zip(fields.require("published", published))
     })?;
-    if !visitor.launch.is_instructor {
-        return Err(Problem::new(Code::AccessDenied, "only instructors can publish recordings: ask one of them"));
-    }
-    let found = visitor.recordings().find(|one| one.room.is_none() && one.id.to_string() == id);
+    let found = Some(visitor.managed_recording(&id)?).filter(|one| one.room.is_none());
     let &Recording { id: recording, meeting, .. } = found.ok_or(RecordingRejection::NotFound)?;
     let access = if published { RecordingAccess::Play } else { RecordingAccess::Hosts };
     let command = Command::Share(ShareCommand::SetAccess { meeting, recording, access });
     let revision = visitor.integration.propose(&app, meeting, command).await?.revision;
     Ok(MessageResponse::new(revision, "Access to the recording changed"))
+}
+
+/// `POST /lti/edit`. A playback link can't change a recording, since it may be passed on.
+pub(super) async fn edit(
+    app: App,
+    site: Site,
+    visitor: Visitor,
+    body: JsonObject,
+) -> Result<ApiResponse<Link>, Problem> {
+    let id = body.read(read_recording)?;
+    let recording = visitor.managed_recording(&id)?;
+    let url = async { visitor.integration.host_url(&app, &site, recording, &visitor.user) };
+    let url = app.archives.about(recording.meeting, Need::Nothing, IfUnreadable::Fail, url).await??;
+    Ok(ApiResponse::without_revision(Link { url }))
+}
+
+fn read_recording(fields: &mut Fields<'_>) -> Option<String> {
+    let id = fields.text("recording_id", 1..=100);
+    fields.require("recording_id", id)
 }

@@ -2,7 +2,6 @@
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_directory::model::ConsentSource;
 
 use super::options::Consents;
 use crate::app::App;
@@ -39,7 +38,7 @@ impl ExistingParticipant {
             let participant = request.participant(&state).ok_or_else(|| request.not_connected())?.id;
             if let Some(agrees) = consents.recording {
                 let context = request.requester.audit_context();
-                give_consent(&request.app, context, request.id, participant, ConsentSource::Program, agrees).await?;
+                give_consent(&request.app, context, request.id, participant, agrees).await?;
             }
             if let Some(command) = program_consent(&request.app, request.id, participant, consents.streaming) {
                 // The idempotency key can stand for only one command.

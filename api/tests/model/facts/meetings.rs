@@ -106,6 +106,38 @@ impl Limit {
     }
 }
 
+/// What has become of the first second of a recording, in which its host says an aside.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Beginning {
+    Uncut,
+    Cut,
+    Deleted,
+}
+
+/// The summary of a recording.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Summary {
+    pub(crate) is_edited: bool,
+    pub(crate) is_released: bool,
+}
+
+impl Item {
+    /// The line that a recording's transcription adds. No cut reaches it.
+    pub(crate) fn spoken(&self) -> String {
+        format!("spoken{:03}", self.at)
+    }
+
+    /// The text of a point in a recording's summary. The other point repeats its aside.
+    pub(crate) fn gist(&self) -> String {
+        format!("gist{:03}", self.at)
+    }
+
+    /// The text of the caption at the beginning of a recording.
+    pub(crate) fn aside(&self) -> String {
+        format!("aside{:03}", self.at)
+    }
+}
+
 #[derive(Debug, Clone)]
 pub(crate) struct Item {
     pub(crate) content: Content,
@@ -117,6 +149,9 @@ pub(crate) struct Item {
     pub(crate) occurrence: usize,
     pub(crate) is_in_breakout: bool,
     pub(crate) is_for_hosts: bool,
+    /// Only for a recording that has an aside.
+    pub(crate) beginning: Option<Beginning>,
+    pub(crate) summary: Option<Summary>,
     pub(crate) is_private: bool,
     /// The webhooks that were valid when it was made.
     pub(crate) webhooks: Vec<String>,

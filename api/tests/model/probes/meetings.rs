@@ -7,7 +7,7 @@ use serde_json::json;
 use super::Claim;
 use crate::model::Outcome;
 use crate::model::clients::Socket;
-use crate::model::facts::{Content, Credential, Limit, Meeting, Person, Secret, Status, Via};
+use crate::model::facts::{Beginning, Content, Credential, Limit, Meeting, Person, Secret, Status, Via};
 use crate::model::node::text;
 use crate::model::rules::Entry;
 use crate::model::school::School;
@@ -97,6 +97,17 @@ impl School {
             let what = format!("play the recording of step {}", recording.at);
             let claim = claim.owed_if(self.facts.must_see(credential.owner, meeting, recording));
             claim.check(&what, list.contains(&recording.id), |who| self.facts.may_see(who, meeting, recording))?;
+            if recording.beginning.is_none_or(|beginning| beginning == Beginning::Uncut) {
+                continue;
+            }
+            let path = format!("meeting/{}/recordings/{}?compose=false", meeting.id, recording.id);
+            let details = self.copy.read(&path, &credential.text).await.unwrap_or_default();
+            // The timeline, a speaker or a track begins there. Hosts get the cut's own times too.
+            let has_beginning = details.replace(r#""cuts":[{"start_ms":0,"#, "").contains(r#""start_ms":0,"#);
+            let rule = |who| {
+                self.facts.may_see(who, meeting, recording) && self.facts.may_see_beginning(who, meeting, recording)
+            };
+            claim.check(&format!("{what} from its beginning"), has_beginning, rule)?;
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Claim, compare};
 use crate::model::Outcome;
 use crate::model::content::describe;
-use crate::model::facts::{Content, Credential, Deck, Item, Meeting, Person, Secret};
+use crate::model::facts::{Beginning, Content, Credential, Deck, Item, Meeting, Person, Secret};
 use crate::model::node::text;
 use crate::model::school::School;
 use crate::support::{Answer, conformance};
@@ -53,6 +53,12 @@ impl School {
             for marker in markers.iter().filter(|marker| !path.contains(*marker) && !is_recorded(marker)) {
                 compare(&format!("see {marker} at {path}"), answer.text.contains(marker), false)?;
             }
+            for cut in meeting.items.iter().filter(|one| one.beginning.is_some_and(|it| it != Beginning::Uncut)) {
+                compare(&format!("see {} at {path}", cut.aside()), answer.text.contains(&cut.aside()), false)?;
+            }
+            for draft in meeting.items.iter().filter(|one| one.summary.is_none_or(|summary| !summary.is_released)) {
+                compare(&format!("see {} at {path}", draft.gist()), answer.text.contains(&draft.gist()), false)?;
+            }
         }
         Ok(())
     }
@@ -71,6 +77,7 @@ impl School {
                     let reveals = is_asked_for || answer.text.contains(&item.marker) && !path.contains(&item.marker);
                     let rule = |who| facts.may_see(who, meeting, item) || self.is_exported(who, item, &path);
                     leaks.extend(limit.check(&format!("see {} at {path}", item.marker), reveals, rule).err());
+                    leaks.extend(self.search_for_texts(limit, meeting, item, &path, &answer.text).err());
                 }
             }
             for of in Person::ALL.into_iter().filter(|of| answer.text.contains(&of.address())) {
@@ -87,7 +94,39 @@ impl School {
             let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
             claim.check(&format!("find {}", item.marker), false, |who| facts.may_see(who, &meeting, item))?;
         }
+        for item in meeting.items.iter().filter(|item| item.beginning.is_some() && !seen.contains(&item.aside())) {
+            let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
+            let rule = |who| facts.may_see(who, &meeting, item) && facts.may_see_beginning(who, &meeting, item);
+            claim.check(&format!("find {}", item.aside()), false, rule)?;
+        }
+        for item in meeting.items.iter().filter(|item| item.beginning.is_some()) {
+            let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
+            if !seen.contains(&item.spoken()) {
+                claim.check(&format!("find {}", item.spoken()), false, |who| facts.may_see(who, &meeting, item))?;
+            }
+            if !seen.contains(&item.gist()) {
+                claim
+                    .check(&format!("find {}", item.gist()), false, |who| facts.may_see_summary(who, &meeting, item))?;
+            }
+        }
         if leaks.is_empty() { Ok(()) } else { Err(leaks.join("; ")) }
+    }
+
+    /// Looks for the aside, the transcribed line and the summary of a recording in a response.
+    fn search_for_texts(&self, limit: Claim, meeting: &Meeting, recording: &Item, path: &str, text: &str) -> Outcome {
+        if recording.beginning.is_none() {
+            return Ok(());
+        }
+        let (facts, line) = (&self.facts, Item { content: Content::Captions, ..recording.clone() });
+        let check = |marker: String, rule: &dyn Fn(Person) -> bool| {
+            limit.check(&format!("see {marker} at {path}"), text.contains(&marker), rule)
+        };
+        check(recording.aside(), &|who| facts.may_see_beginning(who, meeting, recording))?;
+        check(recording.gist(), &|who| facts.may_see_summary(who, meeting, recording))?;
+        check(recording.spoken(), &|who| {
+            [recording, &line].into_iter().any(|item| facts.may_see(who, meeting, item))
+                || self.is_exported(who, &line, path)
+        })
     }
 
     fn search_for_attendees(&self, claim: Claim, path: &str, answer: &Answer) -> Outcome {
@@ -169,7 +208,7 @@ impl School {
             // No route for a platform's documents may serve a file of the chat.
             "document_id": ids(Content::Files),
             "page": Deck::PAGES.map(|page| page.to_string()),
-            "file_name": ["recording.mp4", "transcript.txt", "chat.txt", "polls.txt", "questions.txt"],
+            "file_name": ["recording.mp4", "transcript.txt", "chat.txt", "polls.txt", "questions.txt", "sound.webm"],
             "webhook_id": [webhook["id"]],
             "delivery_id": [delivery["id"]],
         });

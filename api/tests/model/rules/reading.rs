@@ -1,7 +1,9 @@
 //! Who may see which content and addresses.
 
 use crate::model::content::{Readers, describe};
-use crate::model::facts::{Content, Credential, Facts, Item, Kind, Limit, Meeting, Person, Secret, Status};
+use crate::model::facts::{
+    Beginning, Content, Credential, Facts, Item, Kind, Limit, Meeting, Person, Secret, Status, Summary,
+};
 
 impl Meeting {
     /// Whether a person waits or lacks a host's approval, or a host has sent them away.
@@ -43,6 +45,20 @@ impl Facts {
                 self.may_see_all(who, meeting, item.content)
             }
         }
+    }
+
+    /// Whether the cuts of a recording leave its beginning to a person.
+    pub(crate) fn may_see_beginning(&self, who: Person, meeting: &Meeting, recording: &Item) -> bool {
+        match recording.beginning {
+            None | Some(Beginning::Uncut) => true,
+            Some(Beginning::Cut) => self.is_host(who, meeting) || self.is_admin(who),
+            Some(Beginning::Deleted) => false,
+        }
+    }
+
+    pub(crate) fn may_see_summary(&self, who: Person, meeting: &Meeting, recording: &Item) -> bool {
+        let is_for_them = |one: Summary| one.is_released || self.is_host(who, meeting) || self.is_admin(who);
+        self.may_see(who, meeting, recording) && recording.summary.is_some_and(is_for_them)
     }
 
     /// Whether a person may read a kind of content that attendees don't get.

@@ -6,16 +6,24 @@ use serde_json::{Value, json};
 
 use crate::model::Outcome;
 use crate::model::content::{Source, describe};
-use crate::model::facts::{Content, Limit, Person, Secret, Status};
+use crate::model::facts::{Beginning, Content, Item, Limit, Person, Secret, Status, Summary};
 use crate::model::node::text;
 use crate::model::school::{SITE, School};
 use crate::support::recorder::Recorder;
+use crate::support::text_jobs::TextJobs;
 
 /// Absences of up to a minute count as presence, so this many seconds pass before each item.
 const LONG_ABSENCE: i64 = 61;
 
 /// No caption or recording lasts longer than this many seconds.
 const ITEM_LENGTH: i64 = 10;
+
+/// The time of the transcribed line and of the gist, in milliseconds.
+const LATER_MS: u64 = 3_000;
+
+fn first_second() -> Value {
+    json!({"cuts": [{"start_ms": 0, "end_ms": 1_000}]})
+}
 
 impl School {
     async fn create(
@@ -106,12 +114,28 @@ impl School {
         let host = self.facts.creator();
         let id = self.create(host, Content::Recordings, "/recordings/start", |_| json!({})).await?;
         let recorder = Recorder::assigned(self.node.world(), &self.facts.meeting().id, &id).await;
+        self.by_host("POST", "/recordings/consent", json!({"consent": true})).await?;
+        let recording = self.facts.meeting_mut().items.last_mut().unwrap();
+        if !recording.is_in_breakout {
+            recording.beginning = Some(Beginning::Uncut);
+            let captions = json!({"captions": [recording.aside()]});
+            self.by_host("POST", "/captions", captions).await?;
+        }
+        self.advance(ITEM_LENGTH / 2);
         // A platform's recording lasts until its meeting ends.
         if self.facts.kind.is_platform() {
             self.by_host("POST", "/end", json!({})).await?;
             self.facts.meeting_mut().end(Status::Ended);
         }
         recorder.finish(self.participant_id(host)).await;
+        let (place, meeting) = (self.latest_recording().0, self.facts.meeting());
+        let (item, world, speaker) = (&meeting.items[place], self.node.world(), self.participant_id(host));
+        if item.beginning.is_some() {
+            let jobs = TextJobs { world, meeting: &meeting.id, recording: &item.id, speaker };
+            jobs.transcribe(&item.spoken(), LATER_MS).await;
+            jobs.summarise(&[(&item.aside(), 0), (&item.gist(), LATER_MS)]).await;
+            self.facts.meeting_mut().items[place].summary = Some(Summary { is_edited: false, is_released: false });
+        }
         self.advance(ITEM_LENGTH);
         Ok(())
     }
@@ -135,6 +159,42 @@ impl School {
             self.facts.revoke(who, |secret| secret == Secret::ShareLink(current, place));
         }
         self.by_host("DELETE", &format!("{path}/share"), Value::Null).await.map(drop)
+    }
+
+    pub(super) async fn set_cut(&mut self, cuts: bool) -> Outcome {
+        let (place, path) = self.latest_recording();
+        let Item { beginning, summary, .. } = &mut self.facts.meeting_mut().items[place];
+        if cuts && *beginning == Some(Beginning::Uncut) {
+            *summary = summary.filter(|one| one.is_edited).map(|one| Summary { is_released: false, ..one });
+        }
+        if *beginning != Some(Beginning::Deleted) {
+            *beginning = Some(if cuts { Beginning::Cut } else { Beginning::Uncut });
+        }
+        self.by_host("PATCH", &path, if cuts { first_second() } else { json!({"cuts": []}) }).await.map(drop)
+    }
+
+    pub(super) async fn release_summary(&mut self, is_released: bool) -> Outcome {
+        let (place, path) = self.latest_recording();
+        self.facts.meeting_mut().items[place].summary.as_mut().unwrap().is_released = is_released;
+        self.by_host("PATCH", &format!("{path}/summary"), json!({"released": is_released})).await.map(drop)
+    }
+
+    pub(super) async fn edit_summary(&mut self) -> Outcome {
+        let (place, path) = self.latest_recording();
+        let item = &mut self.facts.meeting_mut().items[place];
+        item.summary = Some(Summary { is_edited: true, is_released: true });
+        let aside = (item.beginning != Some(Beginning::Deleted)).then(|| json!({"text": item.aside(), "start_ms": 0}));
+        let points = json!([aside, {"type": "task", "text": item.gist(), "start_ms": LATER_MS}]);
+        self.by_host("PATCH", &format!("{path}/summary"), json!({"points": points})).await.map(drop)
+    }
+
+    pub(super) async fn purge(&mut self) -> Outcome {
+        let (place, path) = self.latest_recording();
+        self.facts.meeting_mut().items[place].beginning = Some(Beginning::Deleted);
+        self.by_host("POST", &format!("{path}/purge"), first_second()).await?;
+        let meeting = self.facts.meeting();
+        Recorder::assigned(self.node.world(), &meeting.id, &meeting.items[place].id).await.finish_again().await;
+        Ok(())
     }
 
     pub(super) async fn withhold(&mut self) -> Outcome {

@@ -525,6 +525,7 @@ pub enum Command {
     Consent(ConsentCommand),
     /// Shares a recording, or withdraws its share.
     Share(super::ShareCommand),
+    Summary(super::SummaryCommand),
     Stream(super::StreamCommand),
     Caption(CaptionCommand),
     Webhook(WebhookCommand),
@@ -553,7 +554,7 @@ macro_rules! feature_commands {
 feature_commands! {
     Account, Agenda, Archive, Audit, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover,
     Integration, Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording,
-    Schedule, Share, Stream, Webhook, Whiteboard,
+    Schedule, Share, Stream, Summary, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -648,6 +649,7 @@ enum_layout!(Command {
     420 since 5: Handover(command),
     461 since 5: Integration(command),
     530 since 6: Job(command),
+    550 since 6: Summary(command),
     520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

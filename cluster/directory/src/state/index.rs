@@ -84,6 +84,8 @@ pub(crate) struct Index {
     pub(crate) recordings_to_process: Set<(RecordingId, MeetingId)>,
     /// Playable recordings that need a composite.
     pub(crate) recordings_to_compose: Set<(RecordingId, MeetingId)>,
+    /// Those of them that somebody has asked for.
+    pub(crate) requested_composites: Set<(RecordingId, MeetingId)>,
     /// Those of them that are assigned to a node.
     pub(crate) assigned_composites: Set<(RecordingId, MeetingId)>,
     /// Playable recordings whose composite was given up.

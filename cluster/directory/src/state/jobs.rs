@@ -5,6 +5,7 @@
 
 mod backlog;
 mod backoff;
+mod claims;
 mod command;
 mod queues;
 
@@ -18,7 +19,7 @@ pub use queues::Queue;
 
 use super::State;
 use crate::format::struct_layout;
-use crate::model::{MeetingId, Node, NodeId, TenantId, Timestamp};
+use crate::model::{Assignment, MeetingId, Node, NodeId, TenantId, Timestamp};
 
 /// How long a node is barred. A repaired node must soon get work again, and a check of its health is cheap.
 const BAR: Backoff = Backoff { first: Duration::from_secs(10), longest: Duration::from_mins(5) };
@@ -58,6 +59,8 @@ pub struct JobRecord {
     pub faulty_node: Option<NodeId>,
     /// Why the last attempt failed.
     pub cause: String,
+    /// The node that has [claimed](JobCommand::Claim) the job, in the queues that have no other record of that.
+    pub claim: Option<Assignment>,
 }
 
 /// Keeps a node from taking the jobs of one queue.
@@ -72,7 +75,7 @@ pub struct Bar {
 }
 
 struct_layout!(Job { queue, meeting, item });
-struct_layout!(JobRecord { since, failures, retry_at, faulty_node, cause });
+struct_layout!(JobRecord { since, failures, retry_at, faulty_node, cause, claim });
 struct_layout!(Bar { epoch, repeats, until, cause });
 
 impl State {
@@ -164,6 +167,7 @@ impl State {
             retry_at: self.now.after(delay),
             faulty_node: faulty_node.or(before.faulty_node),
             cause: shortened_cause(cause),
+            claim: None,
         };
         self.jobs.insert(job.key(), record);
         if let Some(node) = to_bar {

@@ -75,8 +75,8 @@ impl Sfu {
                 self.with_shard(room, |shard, context| shard.select_tapped(context.now, tap, &tracks));
                 Ok(())
             }
-            Command::RefreshTap { tap, room } => {
-                self.with_shard(room, |shard, context| shard.refresh_tap(context, tap));
+            Command::RefreshTap { tap, room, cameras_of } => {
+                self.with_shard(room, |shard, context| shard.refresh_tap(context, tap, cameras_of));
                 Ok(())
             }
             Command::CloseTap { tap, room } => {

@@ -37,10 +37,17 @@ impl Shard {
         self.taps_changed = true;
     }
 
-    /// Requests keyframes of all video that a tap gets.
-    pub(crate) fn refresh_tap(&mut self, context: &mut ShardContext<'_>, tap: TapId) {
-        let streams = self.taps.get(&tap).into_iter().flat_map(BTreeMap::values);
-        for layer in streams.flat_map(TapStream::layers).collect::<Vec<_>>() {
+    /// Requests keyframes of all video that a tap gets, or only of one participant's cameras.
+    pub(crate) fn refresh_tap(
+        &mut self,
+        context: &mut ShardContext<'_>,
+        tap: TapId,
+        cameras_of: Option<ParticipantId>,
+    ) {
+        let streams = self.taps.get(&tap).into_iter().flatten().filter(|((participant, source), _)| {
+            cameras_of.is_none_or(|one| one == *participant && source.first() == Source::Camera)
+        });
+        for layer in streams.flat_map(|(_, stream)| stream.layers()).collect::<Vec<_>>() {
             self.request_keyframe(context, layer);
         }
     }

@@ -1,4 +1,4 @@
-//! The sections `[retention]`, `[recording]`, `[speech]`, `[mail]` and `[webhooks]`.
+//! The sections `[retention]`, `[recording]`, `[speech]`, `[transcription]`, `[summary]`, `[mail]` and `[webhooks]`.
 
 use std::time::Duration;
 
@@ -44,9 +44,11 @@ impl Retention {
 pub struct Recording {
     /// The maximum height of recorded camera video, in pixels. Screen shares are recorded at their original size.
     pub camera_height: u16,
-    /// Whether to create a composite video of each recording. This takes about one second of CPU time per recorded
-    /// second.
+    /// Whether to create a composite video of each recording. This takes up to half a second of CPU time per
+    /// recorded second.
     pub compose: bool,
+    /// Whether a composite video is created only when somebody asks for it.
+    pub compose_on_demand: bool,
     /// Days to keep a recording after it ends, unless its meeting overrides this; 0: as long as the meeting.
     pub keep_days: u32,
     /// Seconds to wait for offline nodes before a recording becomes playable without the parts stored on them.
@@ -57,7 +59,14 @@ pub struct Recording {
 
 impl Default for Recording {
     fn default() -> Self {
-        Self { camera_height: 720, compose: true, keep_days: 0, wait_seconds: 300, spool_mb: 20_000 }
+        Self {
+            camera_height: 720,
+            compose: true,
+            compose_on_demand: false,
+            keep_days: 0,
+            wait_seconds: 300,
+            spool_mb: 20_000,
+        }
     }
 }
 
@@ -98,6 +107,53 @@ pub struct Speech {
     pub model: String,
     /// Threads for speech recognition; 0: half the number of CPU cores.
     pub threads: u16,
+}
+
+/// Transcripts that are made after a recording. Use the same settings on every node, since any node may make one.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Transcription {
+    pub enabled: bool,
+    /// The spoken language, such as `en`. Empty: detected automatically.
+    pub language: String,
+    /// The base URL of a speech server with OpenAI's API. Empty: `speech.model` is used.
+    pub url: String,
+    /// The name of the model on that server.
+    pub model: String,
+    /// The server's API key.
+    pub key: Secret,
+}
+
+impl Default for Transcription {
+    fn default() -> Self {
+        Self {
+            enabled: false,
+            language: String::new(),
+            url: String::new(),
+            model: "whisper-1".to_owned(),
+            key: Secret::default(),
+        }
+    }
+}
+
+impl Transcription {
+    /// The language without its region, which speech servers refuse. `None` if it is no language tag.
+    pub(crate) fn language_code(&self) -> Option<String> {
+        let code = self.language.trim().split(['-', '_']).next()?.to_ascii_lowercase();
+        ((2..=3).contains(&code.len()) && code.bytes().all(|letter| letter.is_ascii_lowercase())).then_some(code)
+    }
+}
+
+/// Summaries of recordings. Use the same settings on every node, since any node may ask for one.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Summary {
+    /// The base URL of a language model's server with OpenAI's API. Empty: no summaries.
+    pub url: String,
+    /// The name of the model on that server.
+    pub model: String,
+    /// The server's API key.
+    pub key: Secret,
 }
 
 /// Invitations and reminders. Use the same settings on every node, because the leader sends them.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use plenary_speech::{DownloadError, Hub, Job, Progress, Recognized, Recognizer};
+use plenary_speech::{Context, DownloadError, Hub, Job, Phrase, Progress, Recognized, Recognizer};
 use rustix::process::setpriority_process;
 use tokio::sync::{Mutex, OwnedMutexGuard, oneshot};
 use tokio::time::{Instant, sleep};
@@ -103,7 +103,7 @@ impl Model {
         }
     }
 
-    pub(super) fn is_ready(&self) -> bool {
+    pub(crate) fn is_ready(&self) -> bool {
         *self.source.status.borrow() == ModelStatus::Ready
     }
 
@@ -116,8 +116,17 @@ impl Model {
     /// Recognises a phrase. Unfinished phrases are skipped while the model is busy, in which case this returns `None`.
     pub(super) async fn recognize<S: Sync>(&self, job: &Job<S>) -> Option<Recognized> {
         let state = Arc::clone(&self.state);
-        let mut state = if job.is_complete { state.lock_owned().await } else { state.try_lock_owned().ok()? };
-        let (source, phrase, mut context) = (Arc::clone(&self.source), job.phrase.clone(), job.context.clone());
+        let state = if job.is_complete { state.lock_owned().await } else { state.try_lock_owned().ok()? };
+        self.run(state, &job.phrase, &job.context).await
+    }
+
+    /// Recognises a phrase of a recording. `None` if the model fails.
+    pub(crate) async fn transcribe(&self, phrase: &Phrase, context: &Context) -> Option<Recognized> {
+        self.run(Arc::clone(&self.state).lock_owned().await, phrase, context).await
+    }
+
+    async fn run(&self, mut state: OwnedMutexGuard<State>, phrase: &Phrase, context: &Context) -> Option<Recognized> {
+        let (source, phrase, mut context) = (Arc::clone(&self.source), phrase.clone(), context.clone());
         let recognized = on_own_thread(move || {
             let recognizer = source.load(&mut state)?;
             let started = now();

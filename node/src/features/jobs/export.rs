@@ -15,9 +15,14 @@ use crate::ticks;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// The queues whose backlog is a problem. Without a mail server, emails are meant to stay in the outbox.
+/// The queues whose backlog is a problem. The jobs of a service that is turned off are meant to wait.
 pub(crate) fn queues_in_use(config: &Config) -> Vec<Queue> {
-    Queue::ALL.iter().copied().filter(|queue| *queue != Queue::Mail || !config.mail.smtp.0.is_empty()).collect()
+    let unused = [
+        (Queue::Mail, config.mail.smtp.0.is_empty()),
+        (Queue::Transcripts, !config.transcription.enabled),
+        (Queue::Summaries, config.summary.url.is_empty()),
+    ];
+    Queue::ALL.iter().copied().filter(|queue| !unused.contains(&(*queue, true))).collect()
 }
 
 /// Runs until cancelled.

@@ -5,17 +5,18 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use futures_util::StreamExt;
-use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, Source};
+use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, RoomId, Source};
 use plenary_directory::state::{RecordingCommand, State};
 use plenary_recorder::Depacketizer;
-use plenary_recording::{PartWriter, TrackInfo, WhiteboardWriter};
+use plenary_recording::{PartWriter, SpeakerChanges, TrackInfo, WhiteboardWriter};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::assign::successor;
+use super::insets::Insets;
 use super::parts::PartSender;
 use super::{Recorder, TICK, Task};
-use crate::workers::tap::{Tap, TapPacket, TapTrack};
+use crate::workers::tap::{Tap, TapPacket, TapTrack, Taps};
 
 /// The duration of a part. If the recording node fails, at most one part's worth of media is lost.
 const PART_MS: u64 = 6_000;
@@ -41,6 +42,10 @@ struct Capture {
     part: PartWriter,
     part_start_ms: u64,
     keyframes_at_ms: u64,
+    speakers: SpeakerChanges,
+    insets: Insets,
+    /// The number of screens and whiteboards that are shown.
+    stages: usize,
     is_paused: bool,
 }
 
@@ -63,8 +68,8 @@ impl Recorder {
         let Some(meeting) = state.meeting(task.meeting) else { return };
         // Start after the parts that are already stored, even if the cluster's clock was set back.
         let age_ms = self.clock.now().millis_since(recording.started_at).max(recording.duration_ms);
-        let tap = self.taps.open(recording.room.unwrap_or(meeting.room));
-        let mut capture = Capture::new(tap, now(), Duration::from_millis(age_ms));
+        let mut capture =
+            Capture::new(&self.taps, recording.room.unwrap_or(meeting.room), now(), Duration::from_millis(age_ms));
         capture.is_paused = recording.status == RecordingStatus::Paused;
         let (sender, parts) = self.queue_parts(task);
         tracing::info!(recording = %task.recording, meeting = %task.meeting, "this node records a meeting");
@@ -111,6 +116,7 @@ impl Recorder {
                     // The media worker has stopped, which also stops the node.
                     None => break End::Leaving,
                 },
+                Some(packet) = capture.insets.tap.next() => capture.insets.take(&packet, start, &mut capture.part),
             }
         };
         let dropped = capture.tap.dropped();
@@ -133,11 +139,11 @@ impl Recorder {
 
 impl Capture {
     /// Creates the capture. `age` is the time since the recording started.
-    fn new(tap: Tap, now: Instant, age: Duration) -> Self {
+    fn new(taps: &Taps, room: RoomId, now: Instant, age: Duration) -> Self {
         let start = now.checked_sub(age).unwrap_or(now);
         let part_start_ms = milliseconds(now.saturating_duration_since(start));
         Self {
-            tap,
+            tap: taps.open(room),
             selected: Vec::new(),
             start,
             tracks: BTreeMap::new(),
@@ -145,6 +151,9 @@ impl Capture {
             part: PartWriter::new(part_start_ms),
             part_start_ms,
             keyframes_at_ms: part_start_ms + KEYFRAMES_AFTER_MS,
+            speakers: SpeakerChanges::default(),
+            insets: Insets::new(taps.open(room)),
+            stages: 0,
             is_paused: false,
         }
     }
@@ -160,6 +169,14 @@ impl Capture {
             return Err(End::Leaving);
         }
         self.select(selection(state, recording, height));
+        let stages = screens(state, recording) + usize::from(self.whiteboards.is_shown());
+        // What a stage has covered or made small is shown in full again, and can be played only from a keyframe.
+        if stages < std::mem::replace(&mut self.stages, stages) {
+            self.keyframes_at_ms = 0;
+        }
+        // Older nodes would list an inset as a track.
+        let (has_stage, now_ms) = (stages > 0 && state.cluster_version() >= 6, self.now_ms());
+        self.insets.select(&self.selected, has_stage, now_ms);
         Ok(recording)
     }
 
@@ -188,6 +205,7 @@ impl Capture {
         let track = TrackInfo { participant: *participant, source: *source };
         let depacketizer = self.tracks.entry(track).or_insert_with(|| Depacketizer::new(self.start));
         for frame in depacketizer.push(packet) {
+            self.speakers.push(track, &frame);
             self.part.push(track, &frame);
         }
     }
@@ -217,6 +235,11 @@ impl Capture {
         if now_ms >= self.keyframes_at_ms {
             self.keyframes_at_ms = now_ms + KEYFRAMES_AFTER_MS;
             self.tap.request_keyframes();
+            self.insets.tap.request_keyframes();
+        }
+        if let Some(speaker) = self.speakers.poll(now_ms) {
+            self.tap.request_camera_keyframes(speaker);
+            self.insets.tap.request_camera_keyframes(speaker);
         }
     }
 
@@ -258,6 +281,17 @@ fn selection(state: &State, recording: &Recording, height: u16) -> Vec<TapTrack>
     tracks.collect()
 }
 
+/// The number of screens that are being recorded.
+fn screens(state: &State, recording: &Recording) -> usize {
+    let here = state.connected(recording.meeting).filter(|one| one.room == recording.room);
+    let sessions =
+        here.filter(|one| state.may_record(recording.meeting, one.id)).filter_map(|one| one.session.as_ref());
+    sessions
+        .flat_map(|session| &session.tracks)
+        .filter(|track| track.source.first() == Source::Screen && !track.muted)
+        .count()
+}
+
 fn milliseconds(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
@@ -270,19 +304,18 @@ fn now() -> Instant {
 #[cfg(test)]
 mod tests {
     use plenary_directory::directory::Directory as _;
-    use plenary_directory::model::{PublishedTrack, RoomId, SessionId, TrackId};
+    use plenary_directory::model::{PublishedTrack, SessionId, TrackId};
     use plenary_directory::state::Command;
     use uuid::Uuid;
 
     use super::super::testing::{World, participant, speech};
     use super::*;
     use crate::workers::driver::Mailbox;
-    use crate::workers::tap::Taps;
 
     #[tokio::test]
     async fn frames_after_a_lost_packet_are_written_when_the_last_person_leaves() {
-        let tap = Taps::new(&[Mailbox::stopped()]).open(RoomId::from_uuid(Uuid::from_u128(1)));
-        let mut capture = Capture::new(tap, now(), Duration::ZERO);
+        let (taps, room) = (Taps::new(&[Mailbox::stopped()]), RoomId::from_uuid(Uuid::from_u128(1)));
+        let mut capture = Capture::new(&taps, room, now(), Duration::ZERO);
         let (participant, source) = (participant(1), Source::Microphone);
         let track = TrackId { session: SessionId::from_uuid(Uuid::from_u128(1)), source };
         capture.select(vec![TapTrack { participant, source, max_height: 0 }]);

@@ -3,17 +3,16 @@
 //!
 //! ```text
 //! tracks ─► mix a minute (sound) ──► encode ──► a file ──────────────┐
-//! tracks ─► draw a scene (scenes, picture) ────────► H.264 ─► write the MP4 ─► storage
+//! tracks ─► draw a scene (picture) ──────────────► MPEG-TS ─► write the MP4 ─► storage
 //! timeline ─► pictures (whiteboard) ─┘
 //! ```
 //!
 //! The system's ffmpeg runs each step at the lowest priority. It reads the tracks from pipes, so none is copied to
-//! disk, and its filter graphs don't grow with the length of the recording. Pauses and gaps are cut, and a caption
-//! marks each gap.
+//! disk, and its filter graphs don't grow with the length of the recording. Pauses, gaps and the hosts' cuts are
+//! left out, and a caption marks each gap.
 
 mod composer;
 mod picture;
-mod scenes;
 mod sound;
 #[cfg(test)]
 mod tests;
@@ -29,6 +28,7 @@ use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use plenary_api::Archives;
 use plenary_api::features::jobs::Fault;
+use plenary_api::features::recordings::cuts_of;
 use plenary_api::ports::storage::{StorageError, is_permanent};
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Composition, FileId, NodeId, Recording, StoredObject};
@@ -249,10 +249,10 @@ impl Composites<'_> {
         let (recorder, state) = (self.recorder, self.recorder.directory.read_local());
         let recording = task.find(&state).ok_or(Rejection::AssignmentNotCurrent)?.clone();
         let object = recording.index.and_then(|file| state.object(task.meeting, file)).cloned();
-        let object = object.ok_or(Rejection::ObjectNotFound)?;
+        let (object, cuts) = (object.ok_or(Rejection::ObjectNotFound)?, cuts_of(&recording, true));
         drop(state);
         let index = RecordingIndex::decode(&recorder.read(&object, 0..object.size).await?);
-        let index = index.map_err(|error| ComposeError::Damaged(error.to_string()))?;
+        let index = index.map_err(|error| ComposeError::Damaged(error.to_string()))?.cut(&cuts);
         tracing::info!(recording = %task.recording, "creating the composite video of a recording");
         let video = Composer::new(recorder, task, recording, index, scratch, &self.pace).compose().await?;
         let size = video.metadata().await?.len();

@@ -1,18 +1,20 @@
-//! Makes a recording playable: removes erased people from its parts, then joins the indexes of the parts. Parts on
+//! Makes a recording playable: removes erased people and deleted cuts from its parts, then joins their indexes. Parts on
 //! offline nodes are left out at first; see `complete.rs`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::future::ready;
 use std::ops::Range;
+use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use plenary_api::features::recordings::{NeededLines, StoredParts, cuts_of, encode_index};
 use plenary_api::ports::storage::StorageError;
 use plenary_directory::model::{
-    FileId, ObjectPlace, ParticipantId, RecordedPart, Recording, RecordingStatus, StoredObject,
+    FileId, ObjectPlace, ParticipantId, RecordedPart, Recording, RecordingStatus, StoredObject, WhiteboardId,
 };
 use plenary_directory::state::{RECORDING_RETENTION_KEY, RecordingCommand, Rejection, State};
-use plenary_recording::{IndexError, PartIndex, RecordingIndex, without_participant};
+use plenary_recording::{IndexError, PartIndex, Piece, RecordingIndex, Span, without_cuts, without_participant};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 use uuid::Uuid;
@@ -42,6 +44,15 @@ enum FinishError {
     /// A task panicked, or the process is stopping.
     #[error("a task has stopped")]
     Stopped,
+}
+
+/// What has to be removed from the parts.
+#[derive(Default)]
+struct Removal {
+    people: Vec<ParticipantId>,
+    cuts: Vec<Span>,
+    /// The lines that outlive the cuts. Other whiteboards are shown nowhere in the recording.
+    lines: BTreeMap<WhiteboardId, NeededLines>,
 }
 
 /// The result of reading a part's index.
@@ -92,12 +103,13 @@ impl Recorder {
         waits: bool,
     ) -> Result<(), FinishError> {
         let erased: Vec<ParticipantId> = state.erasures(recording).collect();
-        let (erased, missing) = match (erased.is_empty(), recording.is_held) {
+        let (erased, missing) = match (erased.is_empty() && !recording.is_purge_due(), recording.is_held) {
             (true, _) => (erased, BTreeSet::new()),
             // A hold forbids erasing, so leave out the missing parts, which may contain erased people.
             (false, true) => (Vec::new(), state.missing_parts(recording).map(|(number, _)| number).collect()),
             (false, false) => {
-                let missing = self.erase(task, state, recording, &erased, waits).await?;
+                let removal = Removal { people: erased.clone(), ..self.plan_purge(state, recording, waits).await? };
+                let missing = self.erase(task, state, recording, Arc::new(removal), waits).await?;
                 (erased, missing)
             }
         };
@@ -122,7 +134,7 @@ impl Recorder {
                 Part::Missing(number) => missing.push(number),
             }
         }
-        let index = RecordingIndex::join(indexes);
+        let index = RecordingIndex::join(indexes).without_frames_in(&cuts_of(recording, false));
         let absent = || missing.iter().filter_map(|number| state.part(recording, *number));
         let lost_until_ms = state.lost_times(recording).map(|time| time.end).max();
         if index.is_empty() {
@@ -137,17 +149,21 @@ impl Recorder {
         self.report(task, None).await;
         let ends = absent().map(|part| part.end_ms).chain(lost_until_ms);
         let duration_ms = ends.fold(index.span().end_ms, u64::max);
+        let parts = StoredParts { storage: &self.storage, directory: &self.directory, state: &state, recording };
         let command = RecordingCommand::Finish {
             meeting: task.meeting,
             recording: task.recording,
             epoch: task.epoch,
             index: FileId::from_uuid(Uuid::now_v7()),
-            object: self.store(Bytes::from(index.encode())).await?,
+            object: self.store(Bytes::from(encode_index(parts, &index).await)).await?,
             duration_ms,
             erased,
             composes: self.settings.composes,
             kept_days: self.kept_days(task),
             missing,
+            on_demand: self.settings.composes_on_demand && state.takes_composite_requests(),
+            transcribes: self.settings.transcribes && state.records_jobs(),
+            summarises: self.settings.summarises && state.records_jobs(),
         };
         self.propose(task, command).await.map_err(FinishError::Rejected)
     }
@@ -236,14 +252,38 @@ impl Recorder {
         Ok(bytes.freeze())
     }
 
-    /// Rewrites the parts that contain people who must be erased. Returns the numbers of unreadable parts, which stay
+    /// Finds out what the deleted cuts remove, if that is due. This reads the timelines of all whiteboards.
+    async fn plan_purge(&self, state: &State, recording: &Recording, waits: bool) -> Result<Removal, StorageError> {
+        if !recording.is_purge_due() {
+            return Ok(Removal::default());
+        }
+        let parts = self.read_indexes(state, recording, BTreeSet::new(), waits).await?;
+        let intact =
+            parts.into_iter().filter_map(|part| if let Part::Intact(index) = part { Some(index) } else { None });
+        let (cuts, mut lines) = (cuts_of(recording, false), BTreeMap::new());
+        for whiteboard in RecordingIndex::join(intact.collect()).cut(&cuts).whiteboards() {
+            let mut needed = NeededLines::new(&cuts, &whiteboard.shown);
+            for piece in whiteboard.file().read(0..u64::MAX) {
+                if let Piece::Part { number, range } = piece
+                    && let Some(part) = state.part(recording, number)
+                    && let Some(object) = state.object(recording.meeting, part.file)
+                {
+                    needed.read(&self.read(object, part.in_object(range)).await?);
+                }
+            }
+            lines.insert(whiteboard.id, needed.finish());
+        }
+        Ok(Removal { people: Vec::new(), cuts, lines })
+    }
+
+    /// Rewrites the parts that have something to remove. Returns the numbers of unreadable parts, which stay
     /// unchanged and unplayable. `waits` says whether to wait for those parts.
     async fn erase(
         &self,
         task: Task,
         state: &State,
         recording: &Recording,
-        people: &[ParticipantId],
+        removal: Arc<Removal>,
         waits: bool,
     ) -> Result<BTreeSet<u32>, FinishError> {
         let dispensable = dispensable(state, recording, waits);
@@ -258,8 +298,8 @@ impl Recorder {
                 missing.insert(number);
                 continue;
             };
-            let people = people.to_vec();
-            let left = spawn_blocking(move || erased(content, &people)).await;
+            let removal = Arc::clone(&removal);
+            let left = spawn_blocking(move || erased(content, &removal)).await;
             let left = match left {
                 Ok(Ok(Some(left))) => left,
                 Ok(Ok(None)) => continue,
@@ -339,9 +379,14 @@ fn is_reachable(state: &State, object: &StoredObject) -> bool {
     }
 }
 
-/// Removes the tracks and drawings of some people from a part. `None` if it contains none of them.
-fn erased(content: Bytes, people: &[ParticipantId]) -> Result<Option<Bytes>, IndexError> {
+/// Removes cuts, and the tracks and drawings of some people, from a part. `None` if it contains none of them.
+fn erased(content: Bytes, Removal { people, cuts, lines }: &Removal) -> Result<Option<Bytes>, IndexError> {
     let mut left = None;
+    if !cuts.is_empty() {
+        let unshown = NeededLines::new(cuts, &[]);
+        let keeps_line = |whiteboard, line: &[u8]| lines.get(&whiteboard).unwrap_or(&unshown).contains(line);
+        left = without_cuts(cuts, keeps_line, &content)?.map(|(bytes, _)| Bytes::from(bytes));
+    }
     for participant in people {
         let present = left.as_ref().unwrap_or(&content);
         if let Some((bytes, _)) = without_participant(*participant, present)? {

@@ -144,8 +144,8 @@ mod tests {
     use plenary_api::features::recordings::read_track;
     use plenary_api::ports::storage::Content;
     use plenary_directory::directory::Directory;
-    use plenary_directory::model::RecordingStatus;
-    use plenary_directory::state::Command;
+    use plenary_directory::model::{Cut, RecordingStatus};
+    use plenary_directory::state::{Command, RecordingPatch};
     use plenary_recording::{PartIndex, RecordingIndex};
 
     use super::*;
@@ -212,6 +212,25 @@ mod tests {
             world.archives().archive(MEETING, crate::clock::now()).await.expect("nothing is left to do");
             assert_eq!(world.directory.read_local().parts(&recording).count(), 0);
             assert_eq!(bytes_of(slow).await.expect("it finds the parts in the archive"), expected);
+        };
+        world.run_during(settings, test).await;
+    }
+
+    #[tokio::test]
+    async fn a_purge_replaces_the_joined_object() {
+        let (world, settings) = World::to_join().await;
+        let test = async {
+            world.until("the parts are joined", is_joined).await;
+            let (meeting, recording, cuts) =
+                (MEETING, world.recorded().id, vec![Cut { start_ms: 1_500, end_ms: 4_500 }]);
+            let patch = RecordingPatch { cuts: Some(cuts.clone()), ..RecordingPatch::default() };
+            world.change(RecordingCommand::Update { meeting, recording, patch }).await;
+            world.change(RecordingCommand::Purge { meeting, recording, cuts }).await;
+            world.until("the new parts are joined", is_joined).await;
+            world.storage.keep_only(&world.directory.read_local());
+            assert_eq!((world.storage.len(), world.heard()), (2, vec![(1, 0)]));
+            let packets = |part: &Bytes| part.windows(3).filter(|bytes| *bytes == [0xf8, 0xff, 0xfe]).count();
+            assert_eq!(Vec::from_iter(world.stored_parts().iter().map(packets)), [75, 0, 75]);
         };
         world.run_during(settings, test).await;
     }

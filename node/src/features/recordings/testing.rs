@@ -34,8 +34,8 @@ use uuid::Uuid;
 use super::{Recorder, Settings};
 use crate::workers::tap::Taps;
 
-pub(super) const MEETING: MeetingId = MeetingId::from_uuid(Uuid::from_u128(1));
-pub(super) const RECORDING: RecordingId = RecordingId::from_uuid(Uuid::from_u128(1));
+pub(crate) const MEETING: MeetingId = MeetingId::from_uuid(Uuid::from_u128(1));
+pub(crate) const RECORDING: RecordingId = RecordingId::from_uuid(Uuid::from_u128(1));
 
 /// Objects in memory.
 #[derive(Default)]
@@ -54,9 +54,9 @@ pub(crate) struct Memory {
 }
 
 /// A node whose directory has a recording.
-pub(super) struct World {
-    pub(super) directory: Arc<Local>,
-    pub(super) storage: Arc<Memory>,
+pub(crate) struct World {
+    pub(crate) directory: Arc<Local>,
+    pub(crate) storage: Arc<Memory>,
     pub(super) folder: TempDir,
 }
 
@@ -142,14 +142,21 @@ impl Storage for Memory {
     }
 }
 
-pub(super) fn participant(number: u128) -> ParticipantId {
+pub(crate) fn participant(number: u128) -> ParticipantId {
     ParticipantId::from_uuid(Uuid::from_u128(number))
 }
 
 impl World {
     /// A meeting with these people, whose recording is assigned to the node. Returns the epoch of the assignment.
-    pub(super) async fn recording(names: &[&str]) -> (Self, u64) {
-        let directory = Arc::new(Local::single(Clock::system(), 1));
+    pub(crate) async fn recording(names: &[&str]) -> (Self, u64) {
+        let world = Self::before_recording(names, Clock::system()).await;
+        let epoch = world.start(RECORDING).await;
+        (world, epoch)
+    }
+
+    /// A meeting with these people, who agree to be recorded.
+    pub(crate) async fn before_recording(names: &[&str], clock: Clock) -> Self {
+        let directory = Arc::new(Local::single(clock, 1));
         let (storage, folder) = (Arc::<Memory>::default(), tempfile::tempdir().expect("a folder"));
         let world = Self { directory, storage, folder };
         let (tenant, creator) = ("default".parse().expect("an id"), "ada".parse().expect("an id"));
@@ -162,20 +169,27 @@ impl World {
             let join = Command::JoinMeeting { meeting, participant, user, email, name, role, device, waits };
             world.run(join).await;
             let (answer, given_by) = (ConsentAnswer::Agreed, ConsentSource::Person);
-            world.run(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by })).await;
+            world
+                .run(Command::Consent(ConsentCommand::Answer {
+                    meeting,
+                    participant,
+                    answer,
+                    given_by,
+                    external: None,
+                }))
+                .await;
         }
-        let epoch = world.start(RECORDING).await;
-        (world, epoch)
+        world
     }
 
     /// Starts a recording on the node, and returns the epoch of the assignment.
-    pub(super) async fn start(&self, recording: RecordingId) -> u64 {
+    pub(crate) async fn start(&self, recording: RecordingId) -> u64 {
         let meeting = MEETING;
         self.change(RecordingCommand::Start { meeting, recording, room: None, participant: None }).await;
         self.change(RecordingCommand::Assign { meeting, recording, expected: None, node: NodeId::new(1) }).await
     }
 
-    pub(super) async fn run(&self, command: Command) -> u64 {
+    pub(crate) async fn run(&self, command: Command) -> u64 {
         self.directory.propose(None, command).await.expect("possible").revision
     }
 
@@ -184,7 +198,7 @@ impl World {
     }
 
     /// The recording as it is now.
-    pub(super) fn recorded(&self) -> Recording {
+    pub(crate) fn recorded(&self) -> Recording {
         self.directory.read_local().recording(MEETING, RECORDING).expect("it exists").clone()
     }
 
@@ -199,13 +213,16 @@ impl World {
         state.parts(&recording).map(|(_, part)| content(part)).collect()
     }
 
-    pub(super) fn settings(&self) -> Settings {
+    pub(crate) fn settings(&self) -> Settings {
         Settings {
             height: 720,
             wait: Duration::from_millis(50),
             spool: self.folder.path().join("spool"),
             spool_bytes: 1 << 20,
             composes: true,
+            composes_on_demand: false,
+            transcribes: false,
+            summarises: false,
             kept_days: None,
             quota: StorageQuota::default(),
             copy_rate: 100_000_000,
@@ -220,7 +237,7 @@ impl World {
     }
 }
 
-pub(super) const DEADLINE: Duration = Duration::from_secs(20);
+pub(crate) const DEADLINE: Duration = Duration::from_secs(20);
 
 /// Twenty milliseconds of speech.
 pub(super) fn speech(number: u64, start: std::time::Instant) -> Packet {
@@ -267,7 +284,17 @@ impl World {
         speakers: &[u128],
         place: Option<ObjectPlace>,
     ) -> ObjectId {
-        let content = Bytes::from(spoken(&times, speakers).finish(times.end).0);
+        self.add_written(epoch, spoken(&times, speakers), times, place).await
+    }
+
+    pub(crate) async fn add_written(
+        &self,
+        epoch: u64,
+        part: PartWriter,
+        times: Range<u64>,
+        place: Option<ObjectPlace>,
+    ) -> ObjectId {
+        let content = Bytes::from(part.finish(times.end).0);
         let (file, size) = (FileId::from_uuid(Uuid::now_v7()), content.len() as u64);
         let stored = self.storage.write(stream::once(async { Ok(content) }).boxed(), None).await.expect("stored");
         let object = Arc::new(StoredObject { place: place.unwrap_or(ObjectPlace::Bucket), ..stored });
@@ -278,7 +305,7 @@ impl World {
     }
 
     /// Adds a participant to the meeting, so that they can be recorded.
-    pub(super) async fn enter(&self, number: u128) {
+    pub(crate) async fn enter(&self, number: u128) {
         let (meeting, participant, node) = (MEETING, participant(number), NodeId::new(1));
         let node_epoch = self.directory.read_local().node(node).expect("it exists").epoch;
         let session = SessionId::from_uuid(Uuid::from_u128(number));
@@ -286,11 +313,11 @@ impl World {
         self.directory.propose(None, open).await.expect("possible");
     }
 
-    pub(super) async fn stop(&self) {
+    pub(crate) async fn stop(&self) {
         self.change(RecordingCommand::Stop { meeting: MEETING, recording: self.latest() }).await;
     }
 
-    pub(super) async fn until(&self, what: &str, is_so: impl Fn(&Recording) -> bool) {
+    pub(crate) async fn until(&self, what: &str, is_so: impl Fn(&Recording) -> bool) {
         let mut revisions = self.directory.revisions();
         let waited = timeout(DEADLINE, async {
             while !is_so(&self.recorded()) {
@@ -311,7 +338,7 @@ impl World {
     }
 
     /// Runs the recorder of the node during a test.
-    pub(super) async fn run_during(&self, settings: Settings, test: impl Future<Output = ()>) {
+    pub(crate) async fn run_during(&self, settings: Settings, test: impl Future<Output = ()>) {
         let (recorder, cancelled) = (self.recorder(settings), CancellationToken::new());
         let test = async {
             test.await;

@@ -110,7 +110,7 @@ impl TapOutbox {
                 drops.increment(dropped);
                 if std::mem::replace(&mut outlet.has_dropped, dropped > 0) && dropped == 0 {
                     // Video that has lost packets can only continue with a keyframe.
-                    commands.push(Command::RefreshTap { tap, room });
+                    commands.push(Command::RefreshTap { tap, room, cameras_of: None });
                 }
             }
             true

@@ -173,6 +173,9 @@ async fn record(node: &Node, meeting: MeetingId) -> Result<()> {
             composes: false,
             kept_days: None,
             missing: Vec::new(),
+            on_demand: false,
+            transcribes: false,
+            summarises: false,
         })
         .await
     };

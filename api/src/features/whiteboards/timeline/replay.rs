@@ -21,26 +21,26 @@ const _: () = assert!(SLIDES_MAX as u64 * SlideSize::Small.bytes_max() * 4 / 3 <
 pub struct Replay<R> {
     lines: io::Split<R>,
     /// A line that has been read, but is not due yet.
-    next: Option<Line>,
+    pub(super) next: Option<Line>,
     /// Checks an image's media type and its content in Base64.
     accepts_image: fn(&str, &str) -> bool,
-    elements: BTreeMap<String, Drawn>,
+    pub(super) elements: BTreeMap<String, Drawn>,
     /// The images, oldest first.
-    images: Vec<Image>,
-    view: View,
+    pub(super) images: Vec<Image>,
+    pub(super) view: View,
 }
 
-struct Drawn {
+pub(super) struct Drawn {
     /// The position in the stacking order.
     index: String,
-    bounds: Bounds,
-    json: Arc<str>,
+    pub(super) bounds: Bounds,
+    pub(super) json: Arc<str>,
 }
 
-struct Image {
-    id: String,
-    media_type: &'static str,
-    data: String,
+pub(super) struct Image {
+    pub(super) id: String,
+    pub(super) media_type: &'static str,
+    pub(super) data: String,
 }
 
 impl<R: BufRead> Replay<R> {

@@ -53,7 +53,7 @@ impl View {
         Self::around(self.bounds().centre(), picture * scale).bounds()
     }
 
-    fn bounds(self) -> Bounds {
+    pub(super) fn bounds(self) -> Bounds {
         Bounds { min: Point::new(self.x, self.y), max: Point::new(self.x + self.width, self.y + self.height) }
     }
 }

@@ -60,7 +60,13 @@ pub(crate) async fn update(
     if let Some(agrees) = consent_in(&attributes, CONSENT) {
         let answer = if agrees { ConsentAnswer::Agreed } else { ConsentAnswer::Declined };
         let given_by = ConsentSource::Program;
-        commands.push(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by }));
+        commands.push(Command::Consent(ConsentCommand::Answer {
+            meeting,
+            participant,
+            answer,
+            given_by,
+            external: None,
+        }));
     }
     commands.extend(program_consent(app, meeting, participant, consent_in(&attributes, STREAMING_CONSENT)));
     let metadata = Some(request.metadata).filter(|metadata| !metadata.is_empty());

@@ -8,8 +8,8 @@ use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
     JobCommand, LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand,
-    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, ScheduleCommand, ShareCommand, StreamCommand,
-    WebhookCommand, WhiteboardCommand,
+    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, ScheduleCommand, ShareCommand,
+    StreamCommand, SummaryCommand, WebhookCommand, WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -159,6 +159,7 @@ impl Command {
                 CaptionCommand::Add { .. }
                 | CaptionCommand::SetLive { .. }
                 | CaptionCommand::AssignRecognizer { .. }
+                | CaptionCommand::Correct { .. }
                 | CaptionCommand::Delete { .. } => keeps_access(NONE),
             },
             Self::Certificate(
@@ -185,6 +186,8 @@ impl Command {
                 | JobCommand::Remove(_)
                 | JobCommand::Postpone { .. }
                 | JobCommand::Bar { .. }
+                | JobCommand::Claim { .. }
+                | JobCommand::Complete { .. }
                 | JobCommand::Retry { .. },
             ) => keeps_access(NONE),
             Self::LiveKit(command) => match command {
@@ -248,6 +251,8 @@ impl Command {
             ) => keeps_access(NONE),
             Self::Quota(QuotaCommand::SetQuotas(_) | QuotaCommand::SetMemoryPressure { .. }) => keeps_access(NONE),
             Self::Recording(command) => match command {
+                RecordingCommand::Update { patch: RecordingPatch { cuts: Some(_), .. }, .. }
+                | RecordingCommand::Purge { .. } => changes_access(NONE),
                 RecordingCommand::Pause { .. }
                 | RecordingCommand::Stop { .. }
                 | RecordingCommand::Assign { .. }
@@ -264,6 +269,9 @@ impl Command {
                 | RecordingCommand::Delete { .. }
                 | RecordingCommand::DeleteExpired
                 | RecordingCommand::Complete { .. }
+                | RecordingCommand::RequestComposites { .. }
+                | RecordingCommand::RequestTranscript { .. }
+                | RecordingCommand::AddLines { .. }
                 | RecordingCommand::JoinParts { .. } => keeps_access(NONE),
                 RecordingCommand::Start { .. } | RecordingCommand::Resume { .. } => keeps_access(RECORD),
             },
@@ -281,6 +289,12 @@ impl Command {
                 ShareCommand::SetAccess { access: RecordingAccess::Hosts, .. } => changes_access(NONE),
                 ShareCommand::Share { .. } | ShareCommand::SetAccess { .. } => changes_access(HOST),
                 ShareCommand::Withdraw { .. } => changes_access(NONE),
+            },
+            Self::Summary(command) => match command {
+                SummaryCommand::Update { .. } => changes_access(NONE),
+                SummaryCommand::Request { .. } | SummaryCommand::Store { .. } | SummaryCommand::Delete { .. } => {
+                    keeps_access(NONE)
+                }
             },
             Self::Stream(command) => match command {
                 StreamCommand::Stop { .. } | StreamCommand::RemoveTarget { .. } | StreamCommand::RevokeLink { .. } => {

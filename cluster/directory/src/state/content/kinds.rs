@@ -40,6 +40,8 @@ content_kinds! {
     Attendance: attendance::content::CONTENT,
     Quality: quality::content::CONTENT,
     Questions: questions::content::CONTENT,
+    /// The summaries of recordings.
+    Summaries: recordings::summaries::CONTENT,
 }
 
 /// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
@@ -57,6 +59,7 @@ pub enum SegmentKind {
     Drawing(WhiteboardId),
     /// The records of the packed slides and images of whiteboards.
     Files,
+    Summaries,
 }
 
 enum_layout!(SegmentKind {
@@ -68,6 +71,7 @@ enum_layout!(SegmentKind {
     5 since 4: Quality,
     6 since 4: Drawing(whiteboard),
     7 since 6: Files,
+    8 since 6: Summaries,
 });
 
 impl SegmentKind {
@@ -81,6 +85,7 @@ impl SegmentKind {
             Self::Quality => ContentKind::Quality,
             Self::Drawing(_) => ContentKind::Whiteboards,
             Self::Files => ContentKind::Files,
+            Self::Summaries => ContentKind::Summaries,
         }
     }
 }

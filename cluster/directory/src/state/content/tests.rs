@@ -153,6 +153,7 @@ impl Scenario {
                 self.run(questions::ask(1, 1, 2, false, "Why?"));
                 self.run(questions::vote(1, 1, 3, true));
             }
+            ContentKind::Summaries => recordings::texts::summarise(&mut self.log, &[3]),
         }
     }
 

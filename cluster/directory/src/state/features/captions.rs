@@ -15,20 +15,23 @@ use std::sync::Arc;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId, RoomId,
-    Timestamp,
+    Author, Breakouts, Caption, CaptionSource, LiveCaptions, MeetingId, NodeId, Participant, ParticipantId,
+    RecordingId, RoomId, Timestamp,
 };
-use crate::state::content::{ContentKind, HELD_FACTOR};
+use crate::state::content::{ContentKind, HELD_FACTOR, Recorded};
 use crate::state::eviction::{Evictable, List, Size};
 use crate::state::index::{Index, is_live};
 use crate::state::invariant::ensure;
 use crate::state::{
-    Applied, EventKind, FeatureCommand, Growth, Need, Properties, RecordingRejection, Rejection, SegmentKind, State,
+    Applied, EventKind, FeatureCommand, Growth, Job, Need, Properties, Queue, RecordingRejection, Rejection, State,
 };
 
 /// The maximum number of captions in a meeting, about fifty hours of speech. See [`crate::state::eviction`] for the
 /// eviction order.
 pub const CAPTIONS_MAX: usize = if cfg!(test) { 12 } else { 50_000 };
+
+/// The maximum from cluster version 6, which holds the transcripts of about 200 classes of a series.
+const TRANSCRIBED_MAX: usize = if cfg!(test) { CAPTIONS_MAX } else { 4 * CAPTIONS_MAX };
 
 /// The maximum number of captions per command.
 pub const CAPTIONS_AT_ONCE: usize = 10;
@@ -78,6 +81,16 @@ pub enum CaptionCommand {
     Permit { meeting: MeetingId, participant: ParticipantId, is_permitted: bool },
     /// Deletes all captions of a meeting, or those of one speaker.
     Delete { meeting: MeetingId, participant: Option<ParticipantId> },
+    /// Replaces the text of a line in a recording's transcript, or deletes the line.
+    Correct {
+        meeting: MeetingId,
+        recording: RecordingId,
+        /// The log index of the entry that added the line.
+        entry: u64,
+        /// See [`Caption::number`].
+        number: u32,
+        text: Option<String>,
+    },
 }
 
 /// The author of captions.
@@ -104,6 +117,7 @@ enum_layout!(CaptionCommand {
     2 since 2: AssignRecognizer { meeting, expected, node },
     3 since 2: Permit { meeting, participant, is_permitted },
     4 since 2: Delete { meeting, participant },
+    5 since 6: Correct { meeting, recording, entry, number, text },
 });
 
 impl FeatureCommand for CaptionCommand {
@@ -112,6 +126,7 @@ impl FeatureCommand for CaptionCommand {
         | Self::SetLive { meeting, .. }
         | Self::AssignRecognizer { meeting, .. }
         | Self::Permit { meeting, .. }
+        | Self::Correct { meeting, .. }
         | Self::Delete { meeting, .. }) = self;
         Some(*meeting)
     }
@@ -127,17 +142,24 @@ impl FeatureCommand for CaptionCommand {
             Self::Delete { meeting, participant } => {
                 Properties::audited_of("captions.delete", *meeting, participant.as_slice()).frees_space()
             }
+            Self::Correct { meeting, .. } => Properties::audited_in("captions.correct", *meeting),
             Self::Add { .. } | Self::AssignRecognizer { .. } => Properties::default(),
         }
     }
 
     fn growth(&self) -> Option<Growth<'_>> {
-        let Self::Add { meeting, .. } = self else { return None };
+        let (Self::Add { meeting, .. } | Self::Correct { meeting, text: Some(_), .. }) = self else { return None };
         Some(Growth::Content(*meeting))
     }
 
     fn need(&self) -> Need {
-        if let Self::Delete { .. } = self { Need::All(SegmentKind::Captions) } else { Need::Nothing }
+        match self {
+            Self::Delete { .. } => Need::ALL_TEXTS,
+            Self::Correct { recording, .. } => Need::texts(*recording),
+            Self::Add { .. } | Self::SetLive { .. } | Self::AssignRecognizer { .. } | Self::Permit { .. } => {
+                Need::Nothing
+            }
+        }
     }
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
@@ -161,8 +183,20 @@ impl FeatureCommand for CaptionCommand {
                 Ok(Applied::Done)
             }
             Self::Delete { meeting, participant } => state.delete_unheld_captions(*meeting, *participant),
+            Self::Correct { meeting, recording, entry, number, text } => {
+                state.correct_caption((*meeting, *entry), *number, *recording, text.as_deref())
+            }
         }
     }
+}
+
+fn check_sizes(captions: &[Caption]) -> Result<(), Rejection> {
+    let is_short = |one: &Caption| {
+        one.text.len() <= CAPTION_TEXT_MAX
+            && one.name.len() <= NAME_MAX
+            && one.language.as_ref().is_none_or(|language| language.len() <= LANGUAGE_MAX)
+    };
+    if captions.len() <= CAPTIONS_AT_ONCE && captions.iter().all(is_short) { Ok(()) } else { Err(Rejection::TooLarge) }
 }
 
 impl State {
@@ -236,14 +270,7 @@ impl State {
             }
             CaptionWriter::Program => (CaptionSource::Program, None, None),
         };
-        let is_short = |one: &Caption| {
-            one.text.len() <= CAPTION_TEXT_MAX
-                && one.name.len() <= NAME_MAX
-                && one.language.as_ref().is_none_or(|language| language.len() <= LANGUAGE_MAX)
-        };
-        if captions.len() > CAPTIONS_AT_ONCE || !captions.iter().all(is_short) {
-            return Err(Rejection::TooLarge);
-        }
+        check_sizes(captions)?;
         // Recognition lags, so a caption may contain speech from before the speaker consented. Check its start time.
         let has_agreed = |speaker: ParticipantId, start: Timestamp| {
             self.may_record(meeting, speaker)
@@ -271,7 +298,7 @@ impl State {
         let mut captions: Vec<Caption> = (0..).zip(captions.iter().filter(may_store)).map(complete).collect();
         let held = self.caption_count(meeting) - self.index.shares.total(&(meeting, LIST)).count;
         let is_refused = |one: &Caption| {
-            self.is_frozen(meeting, one) || held >= HELD_FACTOR * CAPTIONS_MAX && self.is_held(meeting, one)
+            self.is_frozen(meeting, one) || held >= HELD_FACTOR * self.captions_max() && self.is_held(meeting, one)
         };
         if source != CaptionSource::Speech && captions.iter().any(is_refused) {
             return Err(RecordingRejection::Held.into());
@@ -284,6 +311,46 @@ impl State {
             self.trim_captions(meeting);
         }
         Ok(Applied::Done)
+    }
+
+    /// Stores lines of a past recording. Nobody in a call is told of them.
+    pub(crate) fn append_captions(&mut self, meeting: MeetingId, lines: Vec<Caption>) -> Result<Applied, Rejection> {
+        check_sizes(&lines)?;
+        let unfrozen = lines.into_iter().filter(|one| !self.is_frozen(meeting, one));
+        let lines: Arc<[Caption]> = (0..).zip(unfrozen).map(|(number, one)| Caption { number, ..one }).collect();
+        self.put_captions((meeting, self.revision), Some(lines));
+        self.trim_captions(meeting);
+        Ok(Applied::Done)
+    }
+
+    fn correct_caption(
+        &mut self,
+        key @ (meeting, _): (MeetingId, u64),
+        number: u32,
+        recording: RecordingId,
+        text: Option<&str>,
+    ) -> Result<Applied, Rejection> {
+        let recording = &self.recording(meeting, recording).ok_or(RecordingRejection::NotFound)?.clone();
+        let mut lines = self.captions.get(&key).map(|lines| lines.to_vec()).unwrap_or_default();
+        let place = lines.iter().position(|one| one.number == number && one.belongs_to(recording));
+        let place = place.ok_or(RecordingRejection::LineNotFound)?;
+        self.check_not_held(meeting, &lines[place])?;
+        match text {
+            Some(text) => text.clone_into(&mut lines[place].text),
+            None => drop(lines.remove(place)),
+        }
+        check_sizes(&lines)?;
+        self.put_captions(key, Some(lines.into()));
+        if text.is_none() {
+            self.withdraw_summary(recording);
+        }
+        self.revoke_claim(Job::of_recording(Queue::Summaries, recording));
+        self.emit_once(EventKind::CaptionsChanged { meeting });
+        Ok(Applied::Done)
+    }
+
+    fn captions_max(&self) -> usize {
+        if self.cluster_version() >= 6 { TRANSCRIBED_MAX } else { CAPTIONS_MAX }
     }
 
     pub(crate) fn trim_captions(&mut self, meeting: MeetingId) {
@@ -299,7 +366,7 @@ impl State {
             return (self.caption_count(meeting) > CAPTIONS_MAX).then_some(oldest);
         }
         let (shares, list) = (&self.index.shares, (meeting, LIST));
-        let victim = shares.victim(&list).filter(|_| shares.total(&list).count > CAPTIONS_MAX)?;
+        let victim = shares.victim(&list).filter(|_| shares.total(&list).count > self.captions_max())?;
         u64::try_from(victim.entry).ok()
     }
 

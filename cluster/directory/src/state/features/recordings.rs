@@ -6,12 +6,14 @@
 //! are added later ([`missing`]). Finally the parts are copied into one object ([`joining`]).
 //!
 //! A recording is deleted with its meeting, when it expires, or at a host's request, but never while it is held.
-//! Individual participants can be erased from it ([`erasure`]).
+//! Individual participants can be erased from it ([`erasure`]), and hosts can cut it ([`edits`]). It can get a
+//! transcript and a summary afterwards ([`transcription`]).
 
 mod command;
 mod consent_proofs;
 pub(crate) mod consents;
 pub(crate) mod content;
+mod edits;
 mod erasure;
 mod index;
 mod invariant;
@@ -23,6 +25,8 @@ mod parts;
 pub(crate) mod rejection;
 pub(crate) mod shares;
 mod spool;
+pub(crate) mod summaries;
+pub(crate) mod transcription;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -30,6 +34,7 @@ pub(crate) mod tests;
 use std::sync::Arc;
 
 pub use command::{RecordingCommand, RecordingPatch};
+pub use edits::CUTS_MAX;
 pub use joining::JoinedParts;
 use parts::Processed;
 
@@ -39,7 +44,7 @@ use crate::model::{
 };
 use crate::state::content::Coverage;
 use crate::state::index::is_live;
-use crate::state::{Applied, BreakoutRejection, Command, EventKind, Need, RecordingRejection, Rejection, State};
+use crate::state::{Applied, BreakoutRejection, Command, EventKind, Need, Queue, RecordingRejection, Rejection, State};
 
 /// The maximum number of recordings of a meeting.
 pub const RECORDINGS_MAX: usize = if cfg!(test) { 8 } else { 1_000 };
@@ -186,11 +191,28 @@ impl State {
                 composes,
                 kept_days,
                 missing,
+                on_demand,
+                transcribes,
+                summarises,
             } => {
                 let recording = self.processed_recording(*meeting, *recording, *epoch)?;
                 let recording = Recording { duration_ms: *duration_ms, ..recording };
-                let (index, composes, kept_days) = (*index, *composes, *kept_days);
-                self.finish_recording(recording, Processed { index, object, erased, missing, composes, kept_days })
+                let composition = match (composes, on_demand) {
+                    (false, _) => Composition::None,
+                    (true, false) => Composition::Waiting,
+                    (true, true) => Composition::OnDemand,
+                };
+                let (index, kept_days) = (*index, *kept_days);
+                let (before, is_first) = (recording.clone(), recording.index.is_none());
+                self.finish_recording(recording, Processed { index, object, erased, missing, composition, kept_days })?;
+                // Parts that were missing may have more speech.
+                if *transcribes && before.audio && (is_first || before.completeness == Completeness::Completing) {
+                    self.queue_text_job(Queue::Transcripts, &before);
+                }
+                if *summarises && is_first {
+                    self.queue_text_job(Queue::Summaries, &before);
+                }
+                Ok(Applied::Done)
             }
             RecordingCommand::Complete { meeting, recording } => {
                 let recording = self.existing_recording(*meeting, *recording)?;
@@ -213,10 +235,27 @@ impl State {
                 let recording = self.existing_recording(*meeting, *recording)?;
                 self.update_recording(&recording, patch)
             }
+            RecordingCommand::Purge { meeting, recording, cuts } => {
+                let recording = self.existing_recording(*meeting, *recording)?;
+                self.purge_cuts(recording, cuts)
+            }
+            RecordingCommand::RequestComposites { recordings } => {
+                recordings.iter().for_each(|(meeting, recording)| self.request_composite(*meeting, *recording));
+                Ok(Applied::Done)
+            }
+            RecordingCommand::RequestTranscript { meeting, recording } => {
+                let recording = self.existing_recording(*meeting, *recording)?;
+                self.request_text_job(Queue::Transcripts, &recording)
+            }
+            RecordingCommand::AddLines { meeting, recording, epoch, lines } => {
+                let recording = self.existing_recording(*meeting, *recording)?;
+                self.add_transcribed(&recording, *epoch, lines)
+            }
             RecordingCommand::Erase { meeting, participant } => {
                 let who = self.participant(*meeting, *participant).ok_or(Rejection::ParticipantNotFound)?.clone();
                 self.erase_from_recordings(&who);
                 self.delete_captions_of(&who);
+                self.discard_summaries_of(&who);
                 Ok(Applied::Done)
             }
             RecordingCommand::Delete { meeting, recording } => {
@@ -327,6 +366,8 @@ impl State {
             is_joined: false,
             access: None,
             marks_guests: self.cluster_version() >= 4,
+            edits: None,
+            is_requested: false,
         };
         self.note_if_empty(meeting);
         self.copy_consents(&recording);
@@ -431,14 +472,24 @@ impl State {
         if recording.is_held && patch.composes == Some(false) {
             return Err(RecordingRejection::Held.into());
         }
+        if let Some(title) = &patch.title {
+            edits::set_title(&mut recording, title)?;
+        }
+        if let Some(cuts) = &patch.cuts {
+            self.set_cuts(&mut recording, cuts)?;
+        }
+        recording.is_requested |= patch.composes == Some(true) && self.takes_composite_requests();
         match (patch.composes, &recording.composition) {
-            (Some(true), Composition::None | Composition::Failed(_)) => recording.composition = Composition::Waiting,
+            (Some(true), Composition::None | Composition::OnDemand | Composition::Failed(_)) => {
+                recording.composition = Composition::Waiting;
+            }
             (Some(false), _) => self.remove_composition(&mut recording),
             (Some(true), Composition::Waiting | Composition::Composing { .. } | Composition::Ready(_)) | (None, _) => {}
         }
         let is_released = before.is_held && !recording.is_held;
         if is_released {
             self.erase_if_due(&mut recording);
+            edits::purge_if_due(&mut recording);
             self.delete_erased_captions(&recording);
         }
         if recording != *before {
@@ -480,6 +531,7 @@ impl State {
         self.remove_erasures(recording, |_| true);
         self.remove_proofs(recording);
         self.recording_shares.remove(&(meeting, id));
+        self.summaries.remove(&(meeting, id));
         self.remove_maker(crate::state::Secret::Share { meeting, recording: id });
         self.delete_captions_in(recording);
         let old = self.recordings.remove(&(meeting, id));
@@ -533,10 +585,10 @@ impl State {
         self.recordings(meeting).any(|one| !one.is_held && one.delete_at.is_some_and(|at| at <= now))
     }
 
-    /// Whether the parts and captions of a recording are resident, so that it can be deleted.
+    /// Whether the parts, captions and summary of a recording are resident, so that it can be deleted.
     #[must_use]
     pub fn is_recording_resident(&self, recording: &Recording) -> bool {
-        self.archives_for(recording.meeting, Need::transcript(recording.id)).is_empty()
+        self.archives_for(recording.meeting, Need::texts(recording.id)).is_empty()
     }
 
     /// One command deletes the expired recordings of many tenants, so each needs an entry of its own.

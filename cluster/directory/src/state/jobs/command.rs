@@ -33,6 +33,10 @@ pub enum JobCommand {
         /// `None` for all tenants.
         tenant: Option<TenantId>,
     },
+    /// Gives a job to a node. Rejected unless `expected` is the epoch of its present claim.
+    Claim { job: Job, expected: Option<u64>, node: NodeId },
+    /// Removes a job that is still claimed with this epoch.
+    Complete { job: Job, epoch: u64 },
 }
 
 enum_layout!(JobCommand {
@@ -41,6 +45,8 @@ enum_layout!(JobCommand {
     2 since 6: Postpone { jobs, epoch, faulty_node, cause },
     3 since 6: Bar { queue, node, cause },
     4 since 6: Retry { queue, tenant },
+    5 since 6: Claim { job, expected, node },
+    6 since 6: Complete { job, epoch },
 });
 
 impl FeatureCommand for JobCommand {
@@ -52,9 +58,12 @@ impl FeatureCommand for JobCommand {
     fn properties(&self) -> Properties<'_> {
         match self {
             Self::Retry { .. } => Properties::audited("jobs.retry"),
-            Self::Add(_) | Self::Remove(_) | Self::Postpone { .. } | Self::Bar { .. } => {
-                Properties::default().frees_space()
-            }
+            Self::Add(_)
+            | Self::Remove(_)
+            | Self::Postpone { .. }
+            | Self::Bar { .. }
+            | Self::Claim { .. }
+            | Self::Complete { .. } => Properties::default().frees_space(),
         }
     }
 
@@ -66,6 +75,12 @@ impl FeatureCommand for JobCommand {
                 jobs.iter().for_each(|job| state.postpone_job(*job, *epoch, *faulty_node, cause));
             }
             Self::Bar { queue, node, cause } => state.bar_node(*queue, *node, cause),
+            Self::Claim { job, expected, node } => state.claim_job(*job, *expected, *node)?,
+            Self::Complete { job, epoch } => {
+                if state.claim_epoch(*job) == Some(*epoch) {
+                    state.remove_job(*job);
+                }
+            }
             Self::Retry { queue, tenant } => {
                 for one in Queue::ALL.iter().filter(|one| queue.is_none_or(|queue| queue == **one)) {
                     state.retry_jobs(*one, tenant.as_ref());

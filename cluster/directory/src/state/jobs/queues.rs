@@ -74,6 +74,8 @@ queues! {
     0 since 6: Composites("composites") => recordings::jobs::COMPOSITES,
     /// Recordings whose parts are copied into one object.
     1 since 6: Joining("joining") => recordings::jobs::JOINING,
+    8 since 6: Transcripts("transcripts") => recordings::transcription::TRANSCRIPTS,
+    9 since 6: Summaries("summaries") => recordings::transcription::SUMMARIES,
     /// Meetings that are overdue for being archived or restored.
     2 since 6: Archives("archives") => ARCHIVES,
     /// Requests to learning platforms.

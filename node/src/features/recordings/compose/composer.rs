@@ -13,6 +13,7 @@ use futures_util::future::{try_join, try_join_all};
 use plenary_api::features::recordings::read_file;
 use plenary_api::ports::storage::{Content, StorageError};
 use plenary_directory::model::{Composition, Recording, Timestamp};
+use plenary_recording::scenes::{Scene, Shown, Stage, scenes, typical_ms};
 use plenary_recording::{RecordingIndex, Span, Track, TrackFile, thumbnail};
 use rustix::fs::{CWD, Mode, mkfifoat};
 use rustix::io::Errno;
@@ -24,7 +25,6 @@ use tokio::time::{Instant, sleep};
 
 use super::ComposeError;
 use super::picture::{Drawing, TEXTS, draw, title};
-use super::scenes::{Scene, Shown, Stage, scenes, typical_ms};
 use super::sound::{self, Mix};
 use super::whiteboard::{PICTURES, Pictures};
 use crate::features::recordings::{Recorder, Task};
@@ -38,25 +38,21 @@ pub(super) const CHAPTERS: &str = "chapters.txt";
 pub(super) const VIDEO: &str = "recording.mp4";
 const THUMBNAIL: &str = "thumbnail.jpg";
 
-/// The arguments for encoding audio. They include a limiter, because the mix of several speakers can be too loud.
+/// The arguments for encoding audio. They include a limiter, because the mix of several speakers can be too loud. The
+/// default coder takes several times as long, and is better only at low bit rates.
 pub(super) const ENCODE_SOUND: &[&str] =
-    &["-i", "pipe:0", "-af", "alimiter=limit=0.9:level=0", "-c:a", "aac", "-b:a", "128k", SOUND];
+    &["-i", "pipe:0", "-af", "alimiter=limit=0.9:level=0", "-c:a", "aac", "-aac_coder", "fast", "-b:a", "128k", SOUND];
 
 /// The arguments for writing the MP4. The index comes first, so that playback can start before the download is
 /// complete. Chapters go only into a QuickTime track. The Nero chapter list (`chpl`) is omitted because it holds at
 /// most 255, so the 255th chapter would extend to the end.
-///
-/// Raw H.264 has no timestamps. `-r` generates exact timestamps, unlike `-framerate`. `setts` only copies them, because
-/// its time base differs between versions of ffmpeg.
 #[rustfmt::skip]
 pub(super) const WRITE_VIDEO: &[&str] = &[
-    "-f", "h264", "-r", "30", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
+    "-f", "mpegts", "-i", "pipe:0", "-i", SOUND, "-f", "ffmetadata", "-i", CHAPTERS,
     "-map", "0:v", "-map", "1:a", "-map_metadata", "2", "-map_chapters", "2", "-c", "copy",
-    "-bsf:v", "setts=pts=DTS", "-video_track_timescale", "30000",
+    "-video_track_timescale", "30000",
     "-movflags", "+faststart+disable_chpl", VIDEO,
 ];
-
-const _: () = assert!(FRAME_RATE == 30, "these arguments say so");
 
 /// The arguments for taking the thumbnail, after its time. It also serves as the player's poster, and has 10 to 40 kB.
 pub(super) const TAKE_THUMBNAIL: &[&str] =
@@ -156,12 +152,12 @@ impl<'r> Composer<'r> {
             let begun = done;
             done += scene.span.duration_ms();
             // Rounding the running total keeps the video from drifting away from the audio.
-            let frames = done * FRAME_RATE / 1_000 - begun * FRAME_RATE / 1_000;
+            let [first_frame, next_frame] = [begun, done].map(|ms| ms * FRAME_RATE / 1_000);
             let lost = before.replace(scene.span.end_ms).and_then(|end| self.lost_between(end, scene.span.start_ms));
-            if frames == 0 {
+            if first_frame == next_frame {
                 continue;
             }
-            let mut drawing = draw(canvas, &self.index, scene, frames, |shown| self.name(shown));
+            let mut drawing = draw(canvas, &self.index, scene, first_frame, |shown| self.name(shown));
             drawing.texts.extend(lost.map(|ms| Text::Notice(canvas.whole(), missing(ms))));
             fs::write(self.folder.join(TEXTS), subtitles(canvas, &drawing.texts))?;
             if let Err(error) = self.encode(canvas, scene, &drawing, &mut whiteboards, writer.input()).await {
@@ -315,14 +311,16 @@ impl<'r> Composer<'r> {
             .display_name(Some(shown.participant), name)
     }
 
-    /// The duration of the gap between two scenes; `None` if the gap was a pause or is too short for a caption.
+    /// The duration of the gap between two scenes; `None` if the gap was a pause, was cut or is too short for a caption.
     fn lost_between(&self, end_ms: u64, start_ms: u64) -> Option<u64> {
         let since_start = |at: Timestamp| at.millis_since(self.recording.started_at);
         let is_pause =
             self.recording.pauses.iter().any(|pause| {
                 since_start(pause.from) <= start_ms && pause.to.is_none_or(|to| since_start(to) >= end_ms)
             });
-        Some(start_ms.saturating_sub(end_ms)).filter(|ms| *ms >= MIN_CAPTIONED_GAP_MS && !is_pause)
+        let gap = Span { start_ms: end_ms, end_ms: start_ms };
+        Some(gap.outside(self.index.cuts()).map(Span::duration_ms).sum())
+            .filter(|ms| *ms >= MIN_CAPTIONED_GAP_MS && !is_pause)
     }
 
     /// The chapters file, which lists speakers, screen shares and whiteboards.

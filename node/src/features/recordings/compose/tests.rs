@@ -13,7 +13,7 @@ use ogg::PacketReader;
 use plenary_api::ports::storage::Storage;
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::temporal::Temporal;
-use plenary_directory::model::{RecordedPart, Source, StorageQuota};
+use plenary_directory::model::{Cut, RecordedPart, Source, StorageQuota};
 use plenary_directory::state::{JobCommand, RecordingPatch};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartWriter, TrackInfo, thumbnail};
@@ -264,6 +264,16 @@ impl World {
         assert_eq!((recording.composition, recording.recorder), (Composition::Waiting, None));
         let cause = state.job_problem(job, state.now()).expect("a cause").to_owned();
         (cause, state.bars(Queue::Composites, state.now()).count() == 1)
+    }
+
+    async fn cut(&self, start_ms: u64, end_ms: u64) {
+        let patch = RecordingPatch { cuts: Some(vec![Cut { start_ms, end_ms }]), ..RecordingPatch::default() };
+        self.change(RecordingCommand::Update { meeting: MEETING, recording: RECORDING, patch }).await;
+    }
+
+    async fn purge(&self) {
+        let cuts = self.recorded().all_cuts();
+        self.change(RecordingCommand::Purge { meeting: MEETING, recording: RECORDING, cuts }).await;
     }
 
     async fn retry_all(&self) {

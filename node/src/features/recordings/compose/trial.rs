@@ -6,12 +6,12 @@ use std::process::Stdio;
 
 use anyhow::{Context, bail};
 use plenary_directory::model::{ParticipantId, Source};
+use plenary_recording::scenes::scenes;
 use plenary_recording::{PartWriter, Piece, RecordingIndex, Track, TrackInfo};
 use uuid::Uuid;
 
 use super::composer::{CHAPTERS, ENCODE_SOUND, TAKE_THUMBNAIL, VIDEO, WRITE_VIDEO};
 use super::picture::{TEXTS, draw};
-use super::scenes::scenes;
 use super::sound;
 use crate::ffmpeg::layout::{Canvas, FRAME_RATE};
 use crate::ffmpeg::sample::{self, LENGTH_MS, PACKET_MS};
@@ -36,7 +36,7 @@ pub(crate) async fn run(folder: &Path) -> anyhow::Result<()> {
     ffmpeg(folder, mixed, sound::FORMAT.iter().chain(ENCODE_SOUND).copied()).await?;
 
     let [scene] = scenes(&index)[..] else { bail!("the sample is not one scene") };
-    let drawing = draw(CANVAS, &index, &scene, FRAMES, |_| NAME.to_owned());
+    let drawing = draw(CANVAS, &index, &scene, 0, |_| NAME.to_owned());
     fs::write(folder.join(TEXTS), subtitles(CANVAS, &drawing.texts))?;
     fs::write(folder.join(CHAPTERS), chapters(NAME, [(scene.span, NAME.to_owned())]))?;
     let drawn = convert(folder, &part, &drawing.tracks, &drawing.arguments).await?;

@@ -1,7 +1,7 @@
 //! Which segments a read, a command or the leader's background work needs.
 
 use crate::model::{FileId, MeetingId, RecordingId, Timestamp, WhiteboardId};
-use crate::state::content::{ContentKind, Hold, SegmentKind, Split, declarations};
+use crate::state::content::{ContentKind, Hold, SegmentKind, Split};
 use crate::state::{ArchiveObject, State};
 
 /// The content of a meeting that is read or changed.
@@ -18,8 +18,8 @@ pub enum Need {
     File(FileId),
     /// The drawings, slides and images of a whiteboard.
     Whiteboard(WhiteboardId),
-    /// The content that a recording covers, of one kind or of all.
-    Recorded(RecordingId, Option<ContentKind>),
+    /// The content from the time of a recording, of these kinds, or of all that its hold would cover.
+    Recorded(RecordingId, Option<&'static [ContentKind]>),
 }
 
 impl State {
@@ -38,9 +38,11 @@ impl State {
             }
             Need::Recorded(recording, only) => {
                 let Some(start) = self.recording(id, recording).map(|one| one.started_at) else { return Vec::new() };
-                let covered = declarations().filter(|kind| !matches!(kind.hold, Hold::Exempt));
-                let by_time = covered.filter_map(|kind| match kind.archiving.segments.as_ref()?.split {
-                    Split::ByTime(kind) => only.is_none_or(|only| kind.content() == only).then_some(kind),
+                let covered = ContentKind::ALL.iter().filter(|kind| {
+                    only.map_or_else(|| !matches!(kind.declaration().hold, Hold::Exempt), |only| only.contains(kind))
+                });
+                let by_time = covered.filter_map(|kind| match kind.declaration().archiving.segments.as_ref()?.split {
+                    Split::ByTime(kind) => Some(kind),
                     Split::WithOwners(_) | Split::ByEntry(_) => None,
                 });
                 by_time.filter(|kind| self.has_archived_from(id, *kind, start)).collect()

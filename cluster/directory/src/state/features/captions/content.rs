@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use super::CAPTIONS_MAX;
-use crate::model::{Caption, Meeting, Permission, Recording, Timestamp};
+use super::TRANSCRIBED_MAX;
+use crate::model::{Caption, Cut, Meeting, Permission, Recording, Timestamp};
 use crate::state::content::expiry::{Ends, Inventory, NEVER};
 use crate::state::content::{
     Archiving, Audience, Coverage, Declaration, Details, Erasure, Expiry, Hold, Limit, Readable, Recorded, SegmentKind,
@@ -39,7 +39,7 @@ pub(crate) const CONTENT: Declaration = Declaration {
             rows.captions = all.map(|(key, captions)| (*key, Arc::clone(captions))).collect();
         },
         count: |rows| rows.captions.values().map(|row| row.len()).sum(),
-        is_over: |archived| archived.entries > CAPTIONS_MAX,
+        is_over: |archived| archived.entries > TRANSCRIBED_MAX,
         erase: |state, missed| missed.participant.iter().for_each(|one| state.forget_captions_of(one)),
         details: Details {
             add: Some(|state, rows| {
@@ -62,7 +62,7 @@ pub(crate) const CONTENT: Declaration = Declaration {
 };
 
 /// Attendees read what they were in the room to hear, except the transcript of a recording that is withheld from them.
-/// While its occurrence lasts, they still follow that by its captions.
+/// While its occurrence lasts, they still follow that by its captions. What is cut out of a recording is never theirs.
 impl Readable for Caption {
     const READERS: Action = Action::ViewRecordings;
 
@@ -78,9 +78,16 @@ impl Readable for Caption {
             .recordings(viewer.meeting)
             .filter(|one| meeting.is_some_and(|meeting| is_withheld(one, meeting)))
             .collect();
+        let edited = state.recordings(viewer.meeting).filter(|one| one.edits.is_some());
+        let edited: Vec<(&Recording, Vec<Cut>)> = edited.map(|one| (one, one.all_cuts())).collect();
         move |one| {
+            let is_cut = || {
+                edited
+                    .iter()
+                    .any(|(recording, cuts)| one.belongs_to(recording) && recording.is_cut(cuts, one.start, one.end))
+            };
             let has_heard = || stays.iter().any(|stay| stay.overlaps(one.room, one.start, Some(one.end)));
-            viewer.is_host || has_heard() && !withheld.iter().any(|recording| one.belongs_to(recording))
+            viewer.is_host || has_heard() && !withheld.iter().any(|recording| one.belongs_to(recording)) && !is_cut()
         }
     }
 }

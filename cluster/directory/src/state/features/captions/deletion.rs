@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::model::{Caption, MeetingId, Participant, ParticipantId, Recording};
 use crate::state::content::{ANONYMOUS, Recorded};
-use crate::state::{Applied, EventKind, RecordingRejection, Rejection, State};
+use crate::state::{Applied, EventKind, Job, Queue, RecordingRejection, Rejection, State};
 
 impl State {
     /// Changes or deletes the selected captions of a meeting. `change` returns the replacement, or `None` to delete.
@@ -60,6 +60,11 @@ impl State {
             return Err(RecordingRejection::Held.into());
         }
         self.remove_captions(meeting, is_selected);
+        let recordings = self.recordings(meeting).filter(|_| participant.is_none());
+        for job in recordings.map(|one| Job::of_recording(Queue::Transcripts, one)).collect::<Vec<Job>>() {
+            self.remove_job(job);
+        }
+        self.discard_summaries(meeting, |summary| participant.is_none_or(|who| summary.speakers.contains(&who)));
         Ok(Applied::Done)
     }
 

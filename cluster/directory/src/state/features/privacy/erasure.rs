@@ -321,6 +321,7 @@ impl State {
             }
             if identity.has_id(&old.creator) {
                 self.rewrite_room_names(old.id, |name| identity.redact(name));
+                self.rewrite_recording_titles(old.id, |title| identity.redact(title));
                 self.end_if_unstartable(old.id);
             }
         }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use super::JoinedParts;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, Composition, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId, StorageQuota,
-    StoredObject, Timestamp,
+    Author, Caption, Composition, Cut, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId,
+    StorageQuota, StoredObject, Timestamp,
 };
-use crate::state::{Applied, FeatureCommand, Growth, Need, Properties, Rejection, SegmentKind, State};
+use crate::state::{Applied, FeatureCommand, Growth, Need, Properties, Rejection, State};
 
 /// A command about recordings.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -82,7 +82,7 @@ pub enum RecordingCommand {
         epoch: u64,
         problem: Option<String>,
     },
-    /// Replaces a part with a copy that omits the erased participants, or with `None` if no media remains.
+    /// Replaces a part with a copy that omits the erased participants and the deleted cuts, or with `None` if no media remains.
     ReplacePart {
         meeting: MeetingId,
         recording: RecordingId,
@@ -108,6 +108,12 @@ pub enum RecordingCommand {
         kept_days: Option<u32>,
         /// The numbers of the parts that could not be read because all nodes with a copy are offline.
         missing: Vec<u32>,
+        /// Whether the composite waits until somebody asks for it.
+        on_demand: bool,
+        /// Whether to queue a transcript.
+        transcribes: bool,
+        /// Whether to queue a summary.
+        summarises: bool,
     },
     /// Marks the recording as failed, because it has no playable media.
     Fail {
@@ -159,6 +165,29 @@ pub enum RecordingCommand {
         /// `None` if all remaining parts are lost.
         joined: Option<JoinedParts>,
     },
+    /// Deletes stretches that are cut for good. The recording can't be played until a node has rewritten it.
+    Purge {
+        meeting: MeetingId,
+        recording: RecordingId,
+        cuts: Vec<Cut>,
+    },
+    /// Puts pending composites first in the queue. It changes only records that are in memory, so it restores no meeting.
+    RequestComposites {
+        recordings: Vec<(MeetingId, RecordingId)>,
+    },
+    /// Queues the transcription of the speech that has no captions yet.
+    RequestTranscript {
+        meeting: MeetingId,
+        recording: RecordingId,
+    },
+    /// Adds captions for the transcription that is claimed with `epoch`. `apply` fills in all but their speakers, texts,
+    /// times and languages.
+    AddLines {
+        meeting: MeetingId,
+        recording: RecordingId,
+        epoch: u64,
+        lines: Vec<Caption>,
+    },
 }
 
 /// Changes to a recording. Fields with `None` stay as they are.
@@ -170,9 +199,13 @@ pub struct RecordingPatch {
     pub delete_at: Option<Option<Timestamp>>,
     /// Whether the recording should have a composite. `Some(true)` also retries after a failure.
     pub composes: Option<bool>,
+    /// An empty title removes it.
+    pub title: Option<String>,
+    /// The cuts that can be undone, in any order.
+    pub cuts: Option<Vec<Cut>>,
 }
 
-struct_layout!(RecordingPatch { is_held, delete_at, composes });
+struct_layout!(RecordingPatch { is_held, delete_at, composes } since 6 { title, cuts });
 struct_layout!(JoinedParts { first, last, file, object });
 enum_layout!(RecordingCommand {
     0 since 2: Start { meeting, recording, room, participant },
@@ -183,7 +216,7 @@ enum_layout!(RecordingCommand {
     5 since 2: AddPart { meeting, recording, epoch, part, object, quota },
     6 since 2: Report { meeting, recording, epoch, problem },
     7 since 2: ReplacePart { meeting, recording, epoch, number, part },
-    8 since 2: Finish { meeting, recording, epoch, index, object, duration_ms, erased, composes, kept_days, missing },
+    8 since 2: Finish { meeting, recording, epoch, index, object, duration_ms, erased, composes, kept_days, missing; since 6 on_demand, transcribes, summarises },
     9 since 2: Fail { meeting, recording, epoch, problem, kept_days },
     10 since 2: SetComposition { meeting, recording, epoch, composition, object, quota },
     11 since 2: Update { meeting, recording, patch },
@@ -194,6 +227,10 @@ enum_layout!(RecordingCommand {
     16 since 3: JoinParts { meeting, recording, joined },
     30 since 6: SpoolPart { meeting, recording, epoch, start_ms, end_ms, node },
     31 since 6: LosePart { meeting, recording, epoch, start_ms, end_ms },
+    32 since 6: Purge { meeting, recording, cuts },
+    33 since 6: RequestComposites { recordings },
+    34 since 6: RequestTranscript { meeting, recording },
+    35 since 6: AddLines { meeting, recording, epoch, lines },
 });
 
 impl FeatureCommand for RecordingCommand {
@@ -216,8 +253,11 @@ impl FeatureCommand for RecordingCommand {
             | Self::Erase { meeting, .. }
             | Self::Delete { meeting, .. }
             | Self::Complete { meeting, .. }
-            | Self::JoinParts { meeting, .. } => Some(*meeting),
-            Self::DeleteExpired => None,
+            | Self::JoinParts { meeting, .. }
+            | Self::RequestTranscript { meeting, .. }
+            | Self::AddLines { meeting, .. }
+            | Self::Purge { meeting, .. } => Some(*meeting),
+            Self::DeleteExpired | Self::RequestComposites { .. } => None,
         }
     }
 
@@ -232,6 +272,10 @@ impl FeatureCommand for RecordingCommand {
                 let name = match patch.is_held {
                     Some(true) => "recording.hold",
                     Some(false) => "recording.release",
+                    // Like a recording, a stretch can be withheld on a nearly full disk.
+                    None if patch.cuts.is_some() => {
+                        return Properties::audited_in("recording.cut", *meeting).frees_space();
+                    }
                     None => "recording.update",
                 };
                 Properties::audited_in(name, *meeting)
@@ -241,7 +285,9 @@ impl FeatureCommand for RecordingCommand {
                 Properties::audited_of("recording.erase", *meeting, whom).by_anyone().frees_space()
             }
             Self::Delete { meeting, .. } => Properties::audited_in("recording.delete", *meeting).frees_space(),
-            Self::AddPart { .. } => Properties::default(),
+            Self::Purge { meeting, .. } => Properties::audited_in("recording.purge", *meeting).frees_space(),
+            Self::RequestTranscript { meeting, .. } => Properties::audited_in("recording.transcribe", *meeting),
+            Self::AddPart { .. } | Self::RequestComposites { .. } | Self::AddLines { .. } => Properties::default(),
             Self::Assign { .. }
             | Self::SpoolPart { .. }
             | Self::LosePart { .. }
@@ -257,17 +303,18 @@ impl FeatureCommand for RecordingCommand {
     }
 
     fn growth(&self) -> Option<Growth<'_>> {
-        let Self::Start { meeting, .. } = self else { return None };
+        let (Self::Start { meeting, .. } | Self::AddLines { meeting, .. }) = self else { return None };
         Some(Growth::Content(*meeting))
     }
 
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others touch no content of past occurrences")]
     fn need(&self) -> Need {
         match self {
-            Self::Erase { .. } => Need::All(SegmentKind::Captions),
-            Self::Delete { recording, .. } => Need::transcript(*recording),
+            Self::Erase { .. } => Need::ALL_TEXTS,
+            Self::Delete { recording, .. } | Self::Purge { recording, .. } => Need::texts(*recording),
             // The end of a hold deletes what it has kept of erased people.
             Self::Update { patch, .. } if patch.is_held == Some(false) => Need::Everything,
+            Self::Update { recording, patch, .. } if patch.cuts.is_some() => Need::summary(*recording),
             _ => Need::Nothing,
         }
     }

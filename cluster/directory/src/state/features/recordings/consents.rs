@@ -7,8 +7,8 @@
 
 use crate::format::enum_layout;
 use crate::model::{
-    Author, Consent, ConsentAnswer, ConsentSource, Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus,
-    Timestamp,
+    Author, Consent, ConsentAnswer, ConsentSource, ExternalProcessing, Meeting, MeetingId, Participant, ParticipantId,
+    ParticipantStatus, Timestamp,
 };
 use crate::state::content::{Archiving, Audience, Declaration, Erasure, Expiry, Hold, Limit, tables};
 use crate::state::index::is_live;
@@ -19,10 +19,16 @@ use crate::state::{Action, Applied, EventKind, FeatureCommand, MeetingList, Prop
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ConsentCommand {
     /// Sets whether a participant may be recorded from now on. The answer can be changed at any time.
-    Answer { meeting: MeetingId, participant: ParticipantId, answer: ConsentAnswer, given_by: ConsentSource },
+    Answer {
+        meeting: MeetingId,
+        participant: ParticipantId,
+        answer: ConsentAnswer,
+        given_by: ConsentSource,
+        external: Option<ExternalProcessing>,
+    },
 }
 
-enum_layout!(ConsentCommand { 0 since 2: Answer { meeting, participant, answer, given_by } });
+enum_layout!(ConsentCommand { 0 since 2: Answer { meeting, participant, answer, given_by; since 6 external } });
 
 impl FeatureCommand for ConsentCommand {
     fn meeting(&self) -> Option<MeetingId> {
@@ -42,15 +48,20 @@ impl FeatureCommand for ConsentCommand {
     }
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
-        let Self::Answer { meeting, participant, answer, given_by } = *self;
+        let Self::Answer { meeting, participant, answer, given_by, external } = *self;
+        // A program repeats its `recording_consent` with each join, which must not end what it has agreed to besides.
+        let kept = state.consent(meeting, participant).filter(|_| given_by == ConsentSource::Program);
+        let external = external.or_else(|| kept?.external).filter(|_| answer == ConsentAnswer::Agreed);
         let occurrence = state.unless_ended(meeting)?.occurrence;
         let status = state.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?.status;
         if status == ParticipantStatus::Removed {
             return Err(Rejection::ParticipantRemoved);
         }
-        let is_new = state.consent(meeting, participant).is_none_or(|before| before.answer != answer);
+        let is_new = state
+            .consent(meeting, participant)
+            .is_none_or(|before| (before.answer, before.external) != (answer, external));
         if is_new {
-            let consent = Consent { answer, at: state.now, given_by, occurrence, has_lapsed: false };
+            let consent = Consent { answer, at: state.now, given_by, occurrence, has_lapsed: false, external };
             state.consents.insert((meeting, participant), consent);
             state.add_to_proofs(meeting, participant, consent);
             state.consents_changed(meeting);

@@ -43,11 +43,27 @@ pub(crate) const CONTENT: Declaration = Declaration {
     check: State::check_recordings,
 };
 
+/// What is derived from the speech in a recording.
+const TEXTS: &[ContentKind] = &[ContentKind::Captions, ContentKind::Summaries];
+
 impl Need {
+    /// The captions and summaries of a meeting.
+    pub(crate) const ALL_TEXTS: Self = Self::Kinds(TEXTS);
+
     /// The captions of a recording.
     #[must_use]
     pub const fn transcript(recording: RecordingId) -> Self {
-        Self::Recorded(recording, Some(ContentKind::Captions))
+        Self::Recorded(recording, Some(&[ContentKind::Captions]))
+    }
+
+    #[must_use]
+    pub const fn summary(recording: RecordingId) -> Self {
+        Self::Recorded(recording, Some(&[ContentKind::Summaries]))
+    }
+
+    /// The captions and the summary of a recording.
+    pub(crate) const fn texts(recording: RecordingId) -> Self {
+        Self::Recorded(recording, Some(TEXTS))
     }
 }
 
@@ -67,7 +83,11 @@ fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
 fn has_work(state: &State, meeting: MeetingId, now: Timestamp) -> bool {
     let is_unfinished = |one: &Recording| {
         let is_incomplete = state.missing_parts(one).any(|(_, part)| !state.is_lost(one, part));
-        one.needs_processing() || one.needs_joining() || state.is_resident_for_composite(one) || is_incomplete
+        one.needs_processing()
+            || one.needs_joining()
+            || state.is_resident_for_composite(one)
+            || is_incomplete
+            || state.has_running_text_job(one)
     };
     state.has_expired_recording(meeting, now) || state.recordings(meeting).any(is_unfinished)
 }

@@ -16,6 +16,7 @@ impl Index {
             self.running_recordings.remove(&(old.meeting, old.id));
             self.recordings_to_process.remove(&(old.id, old.meeting));
             self.recordings_to_compose.remove(&(old.id, old.meeting));
+            self.requested_composites.remove(&(old.id, old.meeting));
             self.assigned_composites.remove(&(old.id, old.meeting));
             self.failed_composites.remove(&(old.id, old.meeting));
             self.recordings_to_join.remove(&(old.id, old.meeting));
@@ -34,6 +35,9 @@ impl Index {
         }
         if new.needs_composition() {
             self.recordings_to_compose.insert((new.id, new.meeting));
+        }
+        if new.needs_composition() && new.is_requested {
+            self.requested_composites.insert((new.id, new.meeting));
         }
         if new.needs_composition() && new.recorder.is_some() {
             self.assigned_composites.insert((new.id, new.meeting));

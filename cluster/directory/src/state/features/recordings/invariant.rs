@@ -27,6 +27,9 @@ impl State {
             })?;
             let size: u64 = self.parts(recording).map(|(_, part)| part.size).sum();
             ensure(size == recording.size, || format!("the parts of {id} are counted"))?;
+            ensure(!recording.is_purge_due() || recording.status != RecordingStatus::Failed, || {
+                format!("{id} has not failed with the media of deleted cuts")
+            })?;
             let is_complete = recording.completeness == Completeness::Complete;
             ensure(!is_complete || self.missing_parts(recording).next().is_none(), || {
                 format!("{id} is not complete while parts are missing")

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use uuid::Uuid;
 
-use crate::model::{Composition, Node, NodeId, Recording, RecordingId, TenantId, Timestamp};
+use crate::model::{
+    Composition, MeetingId, Node, NodeId, Recording, RecordingId, RecordingStatus, TenantId, Timestamp,
+};
 use crate::state::jobs::Declaration;
 use crate::state::{Backlog, Job, Queue, State};
 
@@ -46,8 +48,8 @@ impl State {
     }
 
     /// The composite that a node should create next, among those for which `is_wanted` holds: one that is assigned to
-    /// it already, or else the oldest that is due and has no node in service. The node claims it with
-    /// [`super::RecordingCommand::Assign`].
+    /// it already, or else the oldest that is due and has no node in service, requested ones first. The node claims
+    /// it with [`super::RecordingCommand::Assign`].
     pub fn next_composite(&self, node: NodeId, now: Timestamp, is_wanted: impl Fn(Job) -> bool) -> Option<Job> {
         let job_of = |one: &Recording| Job::of_recording(Queue::Composites, one);
         let assigned = self.index.assigned_composites.iter().filter_map(|(id, meeting)| self.recording(*meeting, *id));
@@ -63,10 +65,31 @@ impl State {
             let has_failed_here = self.job(job).is_some_and(|record| record.faulty_node == Some(node));
             self.is_job_due(job, if has_failed_here { now.before(HEAD_START) } else { now })
         };
-        self.recordings_to_compose()
+        let requested =
+            self.index.requested_composites.iter().filter_map(|(id, meeting)| self.recording(*meeting, *id));
+        requested
+            .chain(self.recordings_to_compose())
             .filter(|one| !is_taken(one))
             .map(job_of)
             .find(|job| is_due(*job) && is_wanted(*job))
+    }
+
+    /// Whether the cluster accepts [`super::RecordingCommand::RequestComposites`], and composites on demand.
+    #[must_use]
+    pub fn takes_composite_requests(&self) -> bool {
+        self.cluster_version() >= 6
+    }
+
+    pub(super) fn request_composite(&mut self, meeting: MeetingId, id: RecordingId) {
+        let Some(mut recording) = self.recording(meeting, id).filter(|one| one.composition.is_pending()).cloned()
+        else {
+            return;
+        };
+        if recording.composition == Composition::OnDemand {
+            recording.composition = Composition::Waiting;
+        }
+        // Emit no event: the status stays the same for clients.
+        self.store_recording(Recording { is_requested: true, ..recording });
     }
 
     /// Whether a composite keeps its meeting in memory. One that waits does not, since that can take days: the node that
@@ -78,6 +101,9 @@ impl State {
     /// Adds and removes the jobs of a recording that has changed.
     pub(super) fn review_recording_jobs(&mut self, old: Option<&Recording>, new: Option<&Recording>) {
         let Some(recording) = new.or(old) else { return };
+        if new.is_none_or(|one| one.status == RecordingStatus::Failed) {
+            self.remove_text_jobs(recording);
+        }
         let changes = [
             (Queue::Composites, [old, new].map(|one| one.is_some_and(Recording::needs_composition))),
             (Queue::Joining, [old, new].map(|one| one.is_some_and(Recording::needs_joining))),

@@ -70,8 +70,8 @@ impl State {
         }
     }
 
-    /// The parts that an object contains; `None` if they have changed since they were copied. Only an erasure changes
-    /// the content of a part, and it always makes the part smaller.
+    /// The parts that an object contains; `None` if they have changed since they were copied. Only an erasure or a
+    /// purge changes the content of a part, and it always makes the part smaller.
     fn parts_in(&self, recording: &Recording, joined: &JoinedParts) -> Option<Vec<(u32, RecordedPart)>> {
         let parts = self.parts(recording).filter(|(number, _)| (joined.first..=joined.last).contains(number));
         let parts: Vec<(u32, RecordedPart)> = parts.map(|(number, part)| (number, *part)).collect();

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 
+use super::edits::purge_if_due;
 use crate::model::{
     Completeness, Composition, FileId, FormerComposition, ObjectPlace, RecordedPart, Recording, RecordingStatus,
 };
@@ -57,7 +58,14 @@ impl State {
             return Err(Rejection::RecordChanged);
         }
         // Clear the assignment, to stop any node that is creating a composite without the missing parts.
-        self.store_recording(Recording { completeness: Completeness::Completing, recorder: None, ..recording });
+        let mut recording = Recording { completeness: Completeness::Completing, recorder: None, ..recording };
+        if recording.is_purge_due() {
+            // A purge can change parts that are playable, which would not fit their index any more.
+            purge_if_due(&mut recording);
+            self.put_recording(recording);
+        } else {
+            self.store_recording(recording);
+        }
         Ok(Applied::Done)
     }
 
@@ -90,7 +98,7 @@ impl State {
         if may_show_erased {
             self.remove_former_composition(recording);
         }
-        if !change.is_any || recording.composition == Composition::None {
+        if !change.is_any || matches!(recording.composition, Composition::None | Composition::OnDemand) {
             return;
         }
         if may_show_erased && change.is_loss {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::edits::set_needs_purge;
 use super::{days_after, shortened};
 use crate::model::{
     Completeness, Composition, FileId, ParticipantId, RecordedPart, Recording, RecordingStatus, StorageQuota,
@@ -16,7 +17,8 @@ pub(super) struct Processed<'c> {
     pub(super) object: &'c Arc<StoredObject>,
     pub(super) erased: &'c [ParticipantId],
     pub(super) missing: &'c [u32],
-    pub(super) composes: bool,
+    /// The status of the composite, if the recording is finished for the first time.
+    pub(super) composition: Composition,
     pub(super) kept_days: Option<u32>,
 }
 
@@ -88,9 +90,8 @@ impl State {
         recording.size = recording.size - old.size + new.map_or(0, |(_, object)| object.size);
         // Delete the composites, which still contain the erased media.
         self.remove_former_composition(&mut recording);
-        if recording.composition != Composition::None && !was_missing {
-            self.remove_composition(&mut recording);
-            recording.composition = Composition::Waiting;
+        if !was_missing {
+            self.discard_composition(&mut recording);
         }
         self.store_recording(recording);
         Ok(Applied::Done)
@@ -99,7 +100,7 @@ impl State {
     pub(super) fn finish_recording(
         &mut self,
         mut recording: Recording,
-        Processed { index, object, erased, missing, composes, kept_days }: Processed<'_>,
+        Processed { index, object, erased, missing, composition, kept_days }: Processed<'_>,
     ) -> Result<Applied, Rejection> {
         let is_left =
             self.erasures(&recording).any(|who| !erased.contains(&who)) || self.keeps_erased_media(&recording, missing);
@@ -111,6 +112,9 @@ impl State {
         let is_complete = recording.completeness == Completeness::Complete;
         if is_complete {
             self.remove_erasures(&recording, |who| erased.contains(&who));
+            if recording.is_purge_due() {
+                set_needs_purge(&mut recording, false);
+            }
         }
         let before = recording.index.replace(index);
         self.renew_composition(&mut recording, before, change, !is_complete && !erased.is_empty());
@@ -119,8 +123,8 @@ impl State {
             Some(before) => self.remove_object(recording.meeting, before, ContentOf::Recording),
             None => {
                 self.limit_retention(&mut recording, kept_days);
-                if composes && recording.composition == Composition::None {
-                    recording.composition = Composition::Waiting;
+                if recording.composition == Composition::None {
+                    recording.composition = composition;
                 }
             }
         }
@@ -130,8 +134,9 @@ impl State {
     }
 
     pub(super) fn fail_recording(&mut self, mut recording: Recording, problem: &str, kept_days: Option<u32>) {
-        if self.erasures(&recording).next().is_some() && !recording.is_held {
-            // Delete the remaining media, which may contain participants who must be erased.
+        if self.erasures(&recording).next().is_some() && !recording.is_held || recording.is_purge_due() {
+            // Delete the remaining media, which may contain participants who must be erased, or deleted cuts.
+            set_needs_purge(&mut recording, false);
             self.remove_recorded_media(&recording);
             self.remove_erasures(&recording, |_| true);
             (recording.index, recording.size, recording.composition) = (None, 0, Composition::None);
@@ -176,7 +181,10 @@ impl State {
             Composition::Failed(cause) => {
                 (recording.composition, recording.recorder) = (Composition::Failed(shortened(cause)), None);
             }
-            other @ (Composition::None | Composition::Waiting | Composition::Composing { .. }) => {
+            other @ (Composition::None
+            | Composition::OnDemand
+            | Composition::Waiting
+            | Composition::Composing { .. }) => {
                 recording.composition = other.clone();
             }
         }
@@ -190,6 +198,13 @@ impl State {
         if let Composition::Ready(file) = std::mem::take(&mut recording.composition) {
             self.remove_object(recording.meeting, file, ContentOf::Recording);
         }
+    }
+
+    /// Deletes the composites because they show what they must not, and schedules another if the recording has one.
+    pub(super) fn discard_composition(&mut self, recording: &mut Recording) {
+        let renewed = recording.composition.renewed();
+        self.remove_composition(recording);
+        recording.composition = renewed;
     }
 
     /// Records the stored object for a new file of a recording.

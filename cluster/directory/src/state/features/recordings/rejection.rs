@@ -22,6 +22,20 @@ pub enum RecordingRejection {
     TooMany,
     #[error("the platform has created the meeting without recording")]
     ForbiddenByPlatform,
+    /// Only a recording that has been finished can be cut, transcribed or summarised.
+    #[error("recording can't be played")]
+    NotPlayable,
+    #[error("recording has too many cuts")]
+    TooManyCuts,
+    #[error("cuts leave nothing of the recording")]
+    NothingLeft,
+    /// Only what is cut already can be deleted for good.
+    #[error("stretch is not cut")]
+    NotCut,
+    #[error("recording has no summary")]
+    NoSummary,
+    #[error("line of the transcript not found")]
+    LineNotFound,
 }
 
 enum_layout!(RecordingRejection {
@@ -32,4 +46,10 @@ enum_layout!(RecordingRejection {
     77 since 2: TooMany,
     210 since 3: NotShareable,
     520 since 5: ForbiddenByPlatform,
+    550 since 6: NotPlayable,
+    551 since 6: TooManyCuts,
+    552 since 6: NothingLeft,
+    553 since 6: NotCut,
+    554 since 6: NoSummary,
+    555 since 6: LineNotFound,
 });

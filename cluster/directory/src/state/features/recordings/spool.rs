@@ -7,7 +7,8 @@
 
 use std::ops::Range;
 
-use crate::model::{Composition, MeetingId, NodeId, Recording, RecordingId, RecordingStatus, StorageQuota};
+use super::edits::set_needs_purge;
+use crate::model::{MeetingId, NodeId, Recording, RecordingId, RecordingStatus, StorageQuota};
 use crate::state::invariant::ensure;
 use crate::state::{Applied, RecordingRejection, Rejection, State};
 
@@ -98,7 +99,8 @@ impl State {
         self.check_new_part(&recording, epoch, time)?;
         // Another node may have begun to finish the recording, unless it waits for a listed part.
         let is_late = !recording.status.is_running()
-            && recording.recorder.is_none_or(|recorder| recorder.epoch != epoch)
+            && (recording.status != RecordingStatus::Processing
+                || recording.recorder.is_none_or(|recorder| recorder.epoch != epoch))
             && self.spooled_parts(&recording).next().is_none();
         if is_late {
             self.reopen_recording(&mut recording)?;
@@ -126,10 +128,8 @@ impl State {
         for erased in proofs.filter(|(_, proof)| proof.is_erased).map(|(key, _)| *key).collect::<Vec<_>>() {
             self.recording_erasures.insert(erased, ());
         }
-        if recording.composition != Composition::None {
-            self.remove_composition(recording);
-            recording.composition = Composition::Waiting;
-        }
+        set_needs_purge(recording, true);
+        self.discard_composition(recording);
         (recording.status, recording.recorder, recording.problem) = (RecordingStatus::Processing, None, None);
         Ok(())
     }

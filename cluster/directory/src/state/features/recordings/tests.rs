@@ -1,15 +1,17 @@
 //! Recordings and consent.
 
+mod edits;
 mod jobs;
 mod joining;
 mod missing;
 mod spool;
+pub(crate) mod texts;
 mod webhook_events;
 
 use proptest::prelude::*;
 
 use crate::model::{
-    BreakoutRoom, Composition, ConsentAnswer, ConsentSource, FileId, ObjectId, ObjectPlace, Pause, RecordedPart,
+    BreakoutRoom, Composition, ConsentAnswer, ConsentSource, Cut, FileId, ObjectId, ObjectPlace, Pause, RecordedPart,
     Recording, RecordingConfig, RecordingId, RecordingStatus, ShareAudience, StorageQuota, StoredObject,
 };
 use crate::state::tests::*;
@@ -67,7 +69,7 @@ fn part(n: u128) -> RecordedPart {
 pub(crate) fn answer(m: u128, p: u128, agrees: bool) -> Command {
     let answer = if agrees { ConsentAnswer::Agreed } else { ConsentAnswer::Declined };
     let (participant, given_by) = (person(p), ConsentSource::Person);
-    Command::Consent(ConsentCommand::Answer { meeting: meeting(m), participant, answer, given_by })
+    Command::Consent(ConsentCommand::Answer { meeting: meeting(m), participant, answer, given_by, external: None })
 }
 
 /// A command for randomised tests. Commands from nodes also need [`with_epoch`].
@@ -99,13 +101,22 @@ pub(crate) fn any_command(m: u128, n: u128, p: u128, what: u8, yes: bool) -> Com
             composes: yes,
             kept_days: None,
             missing: if yes { vec![0, 1] } else { vec![] },
+            on_demand: false,
+            transcribes: false,
+            summarises: false,
         },
         16 => RecordingCommand::Fail { meeting, recording, epoch, problem: "broken".to_owned(), kept_days: Some(0) },
         17 => {
             let composition = if yes { Composition::Ready(file(number + 200)) } else { Composition::Waiting };
             RecordingCommand::SetComposition { meeting, recording, epoch, composition, object: Some(object), quota }
         }
-        18 => return update(m, n, RecordingPatch { is_held: Some(yes), delete_at: None, composes: Some(yes) }),
+        18 => {
+            return update(
+                m,
+                n,
+                RecordingPatch { is_held: Some(yes), composes: Some(yes), ..RecordingPatch::default() },
+            );
+        }
         19 => return erase(m, p),
         20 => RecordingCommand::Delete { meeting, recording },
         21 => RecordingCommand::DeleteExpired,
@@ -124,6 +135,12 @@ pub(crate) fn any_command(m: u128, n: u128, p: u128, what: u8, yes: bool) -> Com
                 RecordingCommand::LosePart { meeting, recording, epoch, start_ms, end_ms }
             }
         }
+        28 | 29 => {
+            let cuts = Some(Vec::from_iter(yes.then_some(Cut { start_ms: 0, end_ms: 2_000 })));
+            return update(m, n, RecordingPatch { cuts, ..RecordingPatch::default() });
+        }
+        30 => RecordingCommand::Purge { meeting, recording, cuts: vec![Cut { start_ms: 0, end_ms: 1_000 }] },
+        31 => RecordingCommand::RequestComposites { recordings: vec![(meeting, recording)] },
         _ => return answer(m, p, yes),
     })
 }
@@ -220,6 +237,9 @@ impl Log {
             composes: true,
             kept_days: Some(30),
             missing: missing.to_vec(),
+            on_demand: false,
+            transcribes: false,
+            summarises: false,
         })
     }
 
@@ -247,7 +267,7 @@ proptest! {
     /// Runs random recording commands, and checks the invariants after each one.
     #[test]
     fn random_commands_about_recordings_keep_records_that_can_be_stored(
-        steps in prop::collection::vec((0..4_u128, 1..4_u128, 0..28_u8, any::<bool>()), 1..80),
+        steps in prop::collection::vec((0..4_u128, 1..4_u128, 0..32_u8, any::<bool>()), 1..80),
         version in prop::sample::select(vec![2_u8, 3, 6]),
     ) {
         let mut log = Log::to_record(3);

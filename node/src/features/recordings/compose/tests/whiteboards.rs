@@ -103,7 +103,8 @@ impl World {
 
     async fn answer(&self, person: u128, answer: ConsentAnswer) {
         let (meeting, participant, given_by) = (MEETING, participant(person), ConsentSource::Person);
-        self.run(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by })).await;
+        self.run(Command::Consent(ConsentCommand::Answer { meeting, participant, answer, given_by, external: None }))
+            .await;
     }
 
     async fn show(&self) {
@@ -238,6 +239,85 @@ async fn the_composite_shows_the_whiteboard_as_it_develops_until_somebody_is_era
     assert_eq!(PartIndex::decode(part).and_then(|index| index.check(part)), Ok(()));
     let has = |text: &str| part.windows(text.len()).any(|bytes| bytes == text.as_bytes());
     assert_eq!(["#ff0000", "#0000ff", "Hello", "image/png"].map(has), [true, false, false, false]);
+}
+
+/// The time in milliseconds of each frame, and which of red, green and blue dominates the middle of the stage.
+async fn stages(video: &Path) -> Vec<(u32, char)> {
+    let times = examine("ffprobe", video, "-select_streams v -show_entries packet=pts -of csv=p=0 VIDEO").await;
+    let times = String::from_utf8(times).expect("text");
+    let times = times.lines().filter_map(|line| Some(line.trim_end_matches(',').parse::<u32>().ok()? / 30));
+    let pixels = "-i VIDEO -fps_mode passthrough -vf crop=64:64:480:328,scale=1:1 -f rawvideo -pix_fmt rgb24 -";
+    let pixels = examine("ffmpeg", video, pixels).await;
+    let colour = |pixel: &[u8; 3]| pixel.iter().zip(['r', 'g', 'b']).max().expect("three").1;
+    times.zip(pixels.as_chunks().0.iter().map(colour)).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn slides_get_fewer_frames_and_a_cut_leaves_the_composite_and_then_the_storage() {
+    let (world, epoch) = World::with_slides().await;
+    let (recorder, now_ms) = (world.recorder(world.settings()), Cell::new(0));
+    let mut node = Watch::new(&recorder, epoch, &now_ms);
+    world.turn(ADA, 3).await;
+    node.look(1_000).await;
+    world.turn(ADA, 1).await;
+    world.draw(&[BOB], "bob", 1, stroke("#123456", 300)).await;
+    node.look(2_000).await;
+    world.turn(ADA, 3).await;
+    node.look(3_000).await;
+    world.finish(epoch, &mut node).await;
+
+    // Ada's green camera has the whole picture for a second. The red slide is shown in the third.
+    let camera = || (0..30).map(|frame| (frame * 1_000 / 30, 'g'));
+    let slides = |times: Range<u32>, colour| times.step_by(100).map(move |time| (time, colour));
+    let whole =
+        camera().chain(slides(1_000..2_000, 'b')).chain(slides(2_000..3_000, 'r')).chain(slides(3_000..4_500, 'b'));
+    assert_eq!(stages(&world.video().await).await, Vec::from_iter(whole));
+    let cut = Vec::from_iter(camera().chain(slides(1_000..3_500, 'b')));
+    world.cut(2_000, 3_000).await;
+    assert_eq!(stages(&world.video().await).await, cut);
+
+    let stored = || {
+        let (part, state) = (world.stored_parts().concat(), world.directory.read_local());
+        assert_eq!(state.parts_beside_erased_media(&world.recorded()).count(), 0);
+        let count = |text: &str| part.windows(text.len()).filter(|bytes| *bytes == text.as_bytes()).count();
+        (["Page 3", "Page 1", "#123456", "image/png"].map(count), part.len())
+    };
+    let (before, size) = stored();
+    world.purge().await;
+    assert_eq!(stages(&world.video().await).await, cut);
+    assert_eq!((before, stored().0), ([2, 1, 1, 2], [2, 0, 0, 1]));
+    assert!(stored().1 < size && !world.recorded().is_purge_due());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_last_picture_of_a_screen_does_not_outlast_its_cut() {
+    let screen = |name, times| Sent { participant: ADA, source: Source::Screen, film: film(name), times };
+    let sent = [screen("red", 0..1_000), screen("green", 3_000..4_000)];
+    let world = World::with_recording(&["Ada"], &[0..2_000, 2_000..4_000], &sent).await;
+    let has_red = async || stages(&world.video().await).await.iter().any(|(_, colour)| *colour == 'r');
+    assert!(has_red().await);
+    world.cut(0, 1_500).await;
+    let stages = stages(&world.video().await).await;
+    assert!(stages.iter().all(|(_, colour)| *colour == 'g'), "{stages:?}");
+    assert!(stages.last().is_some_and(|(time, _)| (2_400..2_500).contains(time)), "{stages:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_small_picture_is_made_from_the_inset_if_that_has_the_whole_scene() {
+    let sent = |source, name, times| Sent { participant: ADA, source, film: film(name), times };
+    let inset = TrackInfo::inset_of(participant(ADA)).source;
+    // The first inset ends too early. The second scene begins with the end of the first, half a second before its inset.
+    let all = [
+        sent(Source::Camera, "red", 0..8_000),
+        sent(Source::Screen, "white", 0..5_500),
+        Sent { participant: CYD, ..sent(Source::Screen, "white", 6_000..8_000) },
+        sent(inset, "blue", 0..1_000),
+        sent(inset, "green", 6_000..8_000),
+    ];
+    let world = World::with_recording(&["Ada"], &[0..4_000, 4_000..8_000], &all).await;
+    let (video, tile) = (world.video().await, "240:90:1032:8");
+    let [full, small] = [colour(&video, "0.5", tile).await, colour(&video, "5.7", tile).await];
+    assert!(full[0] > 150 && small[1] > 150, "{full:?} {small:?}");
 }
 
 #[tokio::test]

@@ -1,10 +1,13 @@
-//! Divides a recording into scenes, deciding what the composite shows in each.
+//! Divides a recording into scenes, and decides what the player and the composite show in each.
 
 use std::collections::BTreeSet;
 use std::iter::successors;
 
-use plenary_directory::model::{ParticipantId, Source};
-use plenary_recording::{Chapter, RecordingIndex, Span};
+use plenary_model::{ParticipantId, Source};
+
+use crate::chapters::Chapter;
+use crate::index::Span;
+use crate::recording::RecordingIndex;
 
 /// Scenes shorter than this are not shown, since they would only flicker.
 const SHORTEST_MS: u64 = 1_000;
@@ -14,15 +17,15 @@ const LONGEST_MS: u64 = 120_000;
 
 /// A time span with a fixed layout of participants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Scene {
-    pub(super) span: Span,
-    pub(super) speaker: Option<Shown>,
-    pub(super) stage: Option<Stage>,
+pub struct Scene {
+    pub span: Span,
+    pub speaker: Option<Shown>,
+    pub stage: Option<Stage>,
 }
 
 /// Content that is drawn larger than the speaker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Stage {
+pub enum Stage {
     Screen(Shown),
     /// The number of the whiteboard in [`RecordingIndex::whiteboards`].
     Whiteboard(usize),
@@ -30,10 +33,10 @@ pub(super) enum Stage {
 
 /// A participant who is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Shown {
-    pub(super) participant: ParticipantId,
+pub struct Shown {
+    pub participant: ParticipantId,
     /// The number of the track in [`RecordingIndex::tracks`]; `None` for people whose camera is off.
-    pub(super) track: Option<usize>,
+    pub track: Option<usize>,
 }
 
 /// A time span in which a track has video, or a whiteboard is shown.
@@ -49,7 +52,8 @@ enum Content {
 }
 
 /// The scenes of a recording, in order. No scene covers a time in which nothing was recorded.
-pub(super) fn scenes(index: &RecordingIndex) -> Vec<Scene> {
+#[must_use]
+pub fn scenes(index: &RecordingIndex) -> Vec<Scene> {
     let (speakers, pictures) = (index.speakers(), pictures(index));
     let spoken = speakers.iter().map(|speaker| speaker.span);
     let changes =
@@ -71,12 +75,13 @@ pub(super) fn scenes(index: &RecordingIndex) -> Vec<Scene> {
             start_ms = end_ms;
         }
     }
-    divided(joined(joined(scenes, 0), SHORTEST_MS))
+    divided(joined(anticipated(joined(scenes, 0)), SHORTEST_MS))
 }
 
 /// The time in the composite that best stands for it: the middle of the longest scene with a screen or a whiteboard, or
 /// else with a camera.
-pub(super) fn typical_ms(scenes: &[Scene]) -> u64 {
+#[must_use]
+pub fn typical_ms(scenes: &[Scene]) -> u64 {
     let middles = scenes.iter().scan(0, |start_ms: &mut u64, scene| {
         let middle_ms = *start_ms + scene.span.duration_ms() / 2;
         *start_ms += scene.span.duration_ms();
@@ -91,7 +96,8 @@ pub(super) fn typical_ms(scenes: &[Scene]) -> u64 {
 
 /// The spans in which cameras and screens have video and whiteboards are shown, sorted by start time.
 fn pictures(index: &RecordingIndex) -> Vec<Picture> {
-    let tracks = index.tracks().iter().enumerate().filter(|(_, track)| !track.codec().is_audio());
+    let tracks =
+        index.tracks().iter().enumerate().filter(|(_, track)| !track.codec().is_audio() && !index.is_inset(track));
     let pictures = tracks.flat_map(|(number, track)| {
         let shown = Shown { participant: track.info.participant, track: Some(number) };
         let is_screen = track.info.source.first() == Source::Screen;
@@ -147,6 +153,18 @@ fn joined(scenes: Vec<Scene>, shortest: u64) -> Vec<Scene> {
     joined
 }
 
+/// Gives the time of each short scene to the next one. Video that begins in it is thus shown from its first keyframe.
+fn anticipated(mut scenes: Vec<Scene>) -> Vec<Scene> {
+    scenes.dedup_by(|next, short| {
+        let yields = short.span.end_ms == next.span.start_ms && short.span.duration_ms() < SHORTEST_MS;
+        if yields {
+            *short = Scene { span: Span { end_ms: next.span.end_ms, ..short.span }, ..*next };
+        }
+        yields
+    });
+    scenes
+}
+
 fn divided(scenes: Vec<Scene>) -> Vec<Scene> {
     let parts = |scene: Scene| {
         let Span { start_ms, end_ms } = scene.span;
@@ -160,67 +178,14 @@ fn divided(scenes: Vec<Scene>) -> Vec<Scene> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::{Duration, Instant};
-
-    use plenary_codec::packet::{Codec, Packet};
-    use plenary_codec::temporal::Temporal;
-    use plenary_recorder::Depacketizer;
-    use plenary_recording::{PartWriter, TrackInfo};
-    use uuid::Uuid;
-
     use super::*;
-
-    fn person(number: u128) -> ParticipantId {
-        ParticipantId::from_uuid(Uuid::from_u128(number))
-    }
-
-    /// A packet of 100 ms with a whole frame, or with speech.
-    fn packet(number: u64, source: Source, start: Instant) -> Packet {
-        let is_audio = source == Source::Microphone;
-        // RFC 7741 §4: the beginning of a partition; then a keyframe of 640 by 360 pixels.
-        let picture: &[u8] = &[0x10, 0x30, 0x00, 0x00, 0x9d, 0x01, 0x2a, 0x80, 0x02, 0x68, 0x01, 7];
-        Packet {
-            sequence: number,
-            rtp_time: number * if is_audio { 4_800 } else { 9_000 },
-            capture: start + Duration::from_millis(number * 100),
-            origin_capture: 0,
-            marker: true,
-            codec: if is_audio { Codec::Opus } else { Codec::Vp8 },
-            keyframe: true,
-            temporal: Temporal::default(),
-            down_switch: false,
-            audio_level: is_audio.then_some(30),
-            voice: None,
-            payload: if is_audio { [0xf8, 0xff, 0xfe].into() } else { picture.into() },
-        }
-    }
+    use crate::testing::Recorded;
 
     /// Builds a recording from its parts and the media that participants sent. Times are in seconds.
     fn recording(parts: &[(u64, u64)], sent: &[(u128, Source, u64, u64)]) -> RecordingIndex {
-        let start = tokio::time::Instant::now().into_std();
-        let mut frames = Vec::new();
-        let mut tracks: Vec<(u128, Source, Depacketizer)> = Vec::new();
-        for (who, source, from, to) in sent {
-            let known = tracks.iter().position(|(other, track, _)| (other, track) == (who, source));
-            let at = known.unwrap_or_else(|| {
-                tracks.push((*who, *source, Depacketizer::new(start)));
-                tracks.len() - 1
-            });
-            for number in from * 10..to * 10 {
-                let new = tracks[at].2.push(&packet(number, *source, start));
-                frames.extend(
-                    new.into_iter().map(|frame| (TrackInfo { participant: person(*who), source: *source }, frame)),
-                );
-            }
-        }
-        let part = |(number, (from, to)): (u32, &(u64, u64))| {
-            let mut writer = PartWriter::new(from * 1_000);
-            let within = frames.iter().filter(|(_, frame)| (from * 1_000..to * 1_000).contains(&frame.time_ms));
-            within.for_each(|(track, frame)| writer.push(*track, frame));
-            let (bytes, index) = writer.finish(to * 1_000);
-            (number, bytes.len() as u64, index)
-        };
-        RecordingIndex::join((0..).zip(parts).map(part).collect())
+        let parts = Vec::from_iter(parts.iter().map(|(from, to)| from * 1_000..to * 1_000));
+        let sent = Vec::from_iter(sent.iter().map(|(who, source, from, to)| (*who, *source, from * 1_000..to * 1_000)));
+        Recorded::of(&parts, &sent).index
     }
 
     /// Each scene's start and end in seconds, speaker and screen sharer. A negative number means no video.
@@ -269,10 +234,23 @@ mod tests {
         let camera = |from, to| (1, Source::Camera, from, to);
         let index = recording(&[(0, 30)], &[(1, Source::Microphone, 0, 30), camera(0, 10), camera(14, 30)]);
         assert_eq!(shown(&index), [(0, 10, 1, 0), (10, 14, -1, 0), (14, 30, 1, 0)]);
-        let mut flicker = recording(&[(0, 30)], &[(1, Source::Microphone, 0, 30), camera(0, 30)]);
-        assert_eq!(shown(&flicker), [(0, 30, 1, 0)]);
-        flicker = recording(&[(0, 30)], &[(1, Source::Microphone, 0, 30), camera(0, 30), (2, Source::Screen, 29, 30)]);
-        assert_eq!(shown(&flicker).len(), 1);
+        let steady = [(1, Source::Microphone, 0..30_000), (1, Source::Camera, 0..30_000)];
+        for flicker in [0..900, 15_000..15_900, 29_100..30_000] {
+            let sent = [steady.as_slice(), &[(2, Source::Screen, flicker)]].concat();
+            assert_eq!(shown(&Recorded::of(&[0..15_500, 15_500..30_000], &sent).index), [(0, 30, 1, 0)]);
+        }
+    }
+
+    #[test]
+    fn a_screen_is_shown_from_its_first_frame_even_if_the_speaker_changes_just_after() {
+        let sent = [
+            (1, Source::Microphone, 0..10_400),
+            (2, Source::Microphone, 10_400..20_000),
+            (2, Source::Screen, 10_000..20_000),
+        ];
+        let starts = scenes(&Recorded::of(&[0..6_000, 6_000..20_000], &sent).index);
+        let starts = Vec::from_iter(starts.iter().map(|scene| (scene.span.start_ms, scene.stage.is_some())));
+        assert_eq!(starts, [(0, false), (10_000, true)]);
     }
 
     #[test]

@@ -1,0 +1,93 @@
+use axum::http::StatusCode;
+use plenary_directory::directory::Directory as _;
+use serde_json::json;
+
+use super::*;
+use crate::features::recordings::testing::{MEETING, World};
+use crate::features::text_jobs::testing::Server;
+
+fn transcriber(world: &World, server: &Server) -> Transcriber {
+    let server = ModelServer::for_speech(&server.config).unwrap();
+    Transcriber { jobs: world.text_jobs(), server, model: None, language: Some("en".to_owned()) }
+}
+
+/// The speaker, text and rounded second of each line.
+fn lines(world: &World) -> Vec<String> {
+    let (state, start) = (world.directory.read_local(), world.recorded().started_at);
+    let line = |(_, one): (u64, &Caption)| {
+        format!("{}: {} at {}", one.name, one.text, (one.start.millis_since(start) + 500) / 1_000)
+    };
+    state.captions(MEETING).map(line).collect()
+}
+
+fn says(text: &str) -> (StatusCode, String) {
+    (StatusCode::OK, json!({"text": text}).to_string())
+}
+
+#[tokio::test]
+async fn a_faulty_server_only_delays_the_job_and_gets_only_the_speech_that_it_may() {
+    let server = Server::start(|number, _| match number {
+        0 => says(" Good\nmorning. "),
+        1 => (StatusCode::OK, json!({"error": "failed to read audio of Ada"}).to_string()),
+        2 => (StatusCode::SERVICE_UNAVAILABLE, String::new()),
+        _ => says("Goodbye."),
+    })
+    .await;
+    let world = World::with_text_jobs(async |_| ()).await;
+    let work = transcriber(&world, &server);
+    assert_eq!(world.attempt(&work).await.unwrap(), "the speech server gives an answer that is not in OpenAI's format");
+    assert_eq!(world.attempt(&work).await.unwrap(), "the speech server answers 503 Service Unavailable");
+    assert_eq!(world.attempt(&work).await, None);
+    assert_eq!(lines(&world), ["Ada: Good morning. at 1", "Ada: Goodbye. at 6"]);
+    let requests = server.requests.lock();
+    assert_eq!(requests.len(), 4);
+    assert!(String::from_utf8_lossy(&requests[0]).contains("name=\"language\"\r\n\r\nen\r\n"));
+    let seconds = requests[0].len() as f64 / 32_000.0;
+    assert!((2.0..3.0).contains(&seconds), "a phrase of {seconds} s");
+}
+
+#[tokio::test]
+async fn speech_that_is_cut_or_has_a_caption_is_not_sent() {
+    let server = Server::start(|_, _| says("Again.")).await;
+    let world = World::with_text_jobs(async |world| world.caption(1, 6_500, "Live.").await).await;
+    world.cut_first_half().await;
+    assert_eq!(world.attempt(&transcriber(&world, &server)).await, None);
+    assert_eq!((lines(&world), server.requests.lock().len()), (vec!["Ada: Live. at 7".to_owned()], 0));
+}
+
+#[tokio::test]
+async fn a_description_of_noise_or_an_endless_text_is_no_line() {
+    let server =
+        Server::start(|number, _| if number == 0 { says("[BLANK_AUDIO]") } else { says(&"Thank you. ".repeat(20)) })
+            .await;
+    let world = World::with_text_jobs(async |_| ()).await;
+    assert_eq!(world.attempt(&transcriber(&world, &server)).await, None);
+    assert_eq!((lines(&world), server.requests.lock().len()), (vec![], 2));
+}
+
+#[tokio::test]
+async fn a_phrase_that_the_server_refuses_does_not_hold_up_the_others() {
+    let server = Server::start(
+        |number, _| if number == 0 { (StatusCode::BAD_REQUEST, String::new()) } else { says("Goodbye.") },
+    )
+    .await;
+    let world = World::with_text_jobs(async |_| ()).await;
+    assert_eq!(
+        (world.attempt(&transcriber(&world, &server)).await, lines(&world)),
+        (None, vec!["Ada: Goodbye. at 6".to_owned()])
+    );
+}
+
+#[tokio::test]
+async fn a_server_in_a_private_network_needs_the_operators_permission() {
+    let mut server = Server::start(|_, _| says("Hello.")).await;
+    server.config.webhooks.private_networks.clear();
+    assert!(ModelServer::for_speech(&server.config).err().unwrap().to_string().contains("`webhooks.private_networks`"));
+    server.config.transcription.url = server.config.transcription.url.replace("127.0.0.1", "localhost");
+    let world = World::with_text_jobs(async |_| ()).await;
+    let cause = world.attempt(&transcriber(&world, &server)).await.unwrap();
+    assert_eq!(
+        (cause.as_str(), server.requests.lock().len()),
+        ("the speech server is not in `webhooks.private_networks`", 0)
+    );
+}
