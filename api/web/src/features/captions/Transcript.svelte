@@ -194,6 +194,12 @@
     font-weight: 550;
   }
 
+  /* The control makes a line taller, so its text moves down to stay level with it. */
+  li:has(.action) > :is(time, button) {
+    align-self: baseline;
+    padding-block: 0.35rem;
+  }
+
   .action {
     grid-column: 3;
     margin-inline: -0.6rem;

@@ -9,7 +9,7 @@
   import { isShareId, linkTo, localUrl } from '../../rest/link';
   import { brand } from '../../ui/brand/brand.svelte';
   import Icon from '../../ui/Icon.svelte';
-  import { keepFocus } from '../../ui/keep-focus';
+  import { rescueFocus } from '../../ui/keep-focus';
   import Section from '../../ui/Section.svelte';
   import Contents from './Contents.svelte';
   import Downloads from './Downloads.svelte';
@@ -119,7 +119,7 @@
   {/if}
   {#if hasList}<a class="button plain small" href="{page}/recordings" data-testid="all-recordings">{words.all}</a>{/if}
 </PageHeader>
-<div class="page" {@attach keepFocus}>
+<div class="page" {@attach rescueFocus}>
   {#if open.isGone}
     <div role="status" data-testid="gone">
       <h2>{sharesText.unavailable}</h2>

@@ -6,7 +6,6 @@
   import { Requests } from '../../rest/requests.svelte';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import IconButton from '../../ui/IconButton.svelte';
-  import { keepFocus } from '../../ui/keep-focus';
   import { captionsText } from '../captions/en';
   import { recordingsText } from './en-portal';
   import type { OpenRecording } from './open-recording.svelte';
@@ -62,7 +61,7 @@
   <button type="button" class="button plain small" data-testid={testid} {onclick}>{label}</button>
 {/snippet}
 
-<section class="outlined small-stack one-column" aria-label={words.title} data-testid="summary" {@attach keepFocus}>
+<section class="outlined small-stack one-column" aria-label={words.title} data-testid="summary">
   <h2>{words.title}</h2>
   {#if summary}
     <p class="field-hint" data-testid="summary-origin">{summary.edited ? words.edited : words.machineMade}</p>

@@ -16,6 +16,7 @@
   /** The composite or a chosen track, which replaces everything else. */
   const only = $derived(shown.find(({ kind, name }) => kind === 'composite' || name === playback.chosen));
   const board = $derived(scene?.whiteboard ?? null);
+  const isDeck = $derived(playback.layout.slides.some(({ whiteboard }) => whiteboard === board));
   const hasStage = $derived(only === undefined && (board !== null || Boolean(scene?.screen)));
   const timeline = $derived(board === null ? null : (playback.layout.whiteboards[board]?.name ?? null));
   const speaker = $derived(scene?.speaker ? (scene.speaker.participant_name ?? words.unknown) : undefined);
@@ -42,7 +43,7 @@
   {:else if board !== null}
     {@const picture = slide?.picture ? playback.slides.of(slide.picture) : undefined}
     {@const lines = timeline === null ? undefined : playback.timelines.of(timeline)}
-    <div class="stage centred" class:paper={!slide?.picture}>
+    <div class="stage centred" class:paper={slide ? !slide.picture : !isDeck}>
       {#if picture !== undefined}
         <img src={picture} alt="" data-testid="slide-picture" data-page={slide?.page} />
       {:else if slide}
@@ -65,7 +66,7 @@
 {#each ELEMENTS as tag, index (index)}
   {@const medium = playback.loaded[index]?.medium}
   {@const events = {
-    onerror: ({ target }: Event) => void playback.fail(index, (target as HTMLMediaElement).error?.code),
+    onerror: ({ target }: Event) => void playback.fail(index, (target as HTMLMediaElement).error),
     onloadedmetadata: update,
     oncanplay: update,
     onseeked: update,

@@ -34,6 +34,8 @@ const RELAPSE_MS = 20_000;
 const ROUNDING_MS = 250;
 /** `MediaError.code`. */
 const MEDIA_ERR_NETWORK = 2;
+/** Firefox's `MediaError.message` on a computer without a sound device. A muted element plays there. */
+const NO_SOUND_DEVICE = 'OnMediaSinkAudioError';
 
 export class Playback {
   /** The playback position, in milliseconds since the start of the recording. */
@@ -181,10 +183,14 @@ export class Playback {
     (element: HTMLMediaElement): (() => void) =>
       untrack(() => this.#pool.attach(index, element));
 
-  /** Handles an element that can't load or play its file. `code` is that of its `MediaError`. */
-  async fail(index: number, code?: number): Promise<void> {
+  /** Handles an element that can't load or play its file. */
+  async fail(index: number, error?: Partial<MediaError> | null): Promise<void> {
     const file = this.loaded[index];
     if (file === undefined) return;
+    if (error?.message?.includes(NO_SOUND_DEVICE) && !this.isMuted) {
+      this.isMuted = true;
+      return this.#load(file.medium);
+    }
     if (!this.links.areNewerThan(file.linkedAt)) await this.links.renew();
     // A new version has other files.
     this.update();
@@ -203,7 +209,7 @@ export class Playback {
       // The server may have had room again just now.
       if (answer === 'available') this.#retriedAt[id] = performance.now();
       this.#load(file.medium);
-    } else if (code === MEDIA_ERR_NETWORK) this.leaveOut(id);
+    } else if (error?.code === MEDIA_ERR_NETWORK) this.leaveOut(id);
     else this.#undecodable = [...this.#undecodable, id];
   }
 

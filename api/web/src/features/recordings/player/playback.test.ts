@@ -7,7 +7,7 @@ import { Playback } from './playback.svelte';
 
 const STEP_MS = 10;
 /** `MediaError.code`. */
-const [NETWORK, DECODE] = [2, 3];
+const [NETWORK, DECODE] = [{ code: 2 }, { code: 3 }];
 
 class FakeElement {
   time = 0;
@@ -231,6 +231,14 @@ it('goes on after a node is lost, and again much later', async () => {
     pass(22);
     expect([playback.failed, playback.isPlaying]).toEqual([[], true]);
   }
+});
+
+it('goes on muted in a Firefox without a sound device', async () => {
+  clickPlay();
+  pass(3);
+  await playback.fail(indexOf('sound'), { ...DECODE, message: 'OnMediaSinkAudioError' });
+  pass(2);
+  expect([element('sound').muted, playback.lacksCodec, second()]).toEqual([true, false, 5]);
 });
 
 it('plays the sound in a background tab', () => {
