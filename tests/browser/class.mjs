@@ -200,8 +200,6 @@ async function playRecording({ mail, open }, look) {
   await click(absent, 'listed-recording', ' [data-testid=open]');
   await byId(absent, 'player').waitFor();
   await look(absent, 'player');
-  // The composite is the default once it is ready. The player draws the whiteboard only in the automatic view.
-  await byId(absent, 'picture').selectOption('');
   await click(absent, 'start');
   await eventually('the absent student sees the teacher', absent, () => [...document.querySelectorAll('[data-testid=player] video')].some((video) => video.videoWidth > 0 && video.currentTime > 0));
   await byId(absent, 'recorded-whiteboard', '[data-elements="1"]').waitFor();

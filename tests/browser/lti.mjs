@@ -5,16 +5,16 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
-import { endMeeting, eventually, newPage, receivesMedia } from './lib/browser.mjs';
+import { endMeeting, eventually, newPage, receivesMedia, until } from './lib/browser.mjs';
 import { smallCamera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { addInterface } from './lib/network.mjs';
 import { runCommand } from './lib/process.mjs';
-import { post } from './lib/rest.mjs';
+import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { byId, click, says } from './lib/steps.mjs';
-import { startRecording } from './lib/stories.mjs';
+import { has, startRecording } from './lib/stories.mjs';
 
 addInterface();
 const shared = useCluster(1, ['--set', 'webhooks.private_networks=["127.0.0.0/8", "::1/128"]', '--set', 'webhooks.allow_http=true']);
@@ -71,6 +71,11 @@ test('an instructor and a learner meet through a link in their course, and find 
   for (const [page, other] of [[tess, 'Ben Okafor'], [ben, 'Tess Varga']]) {
     await eventually(`${other} has a tile`, page, (other) => window.plenary.debug().tiles.some(({ name }) => name === other), other);
   }
+  const meeting = /meeting_\w+/u.exec(tess.url())[0];
+  const { token } = await tess.evaluate((meeting) => JSON.parse(sessionStorage.getItem(`plenary.link.${meeting}`)), meeting);
+  const askAsTess = (method, path, body) => ask(method, shared.cluster.nodes[0].origin, `/api/meeting/${meeting}/${path}`, { token, body });
+  await until('the line would be within the recording', async () => (await askAsTess('GET', 'recordings?compose=false')).recordings[0].duration_seconds >= 4);
+  await askAsTess('POST', 'captions', { captions: [{ text: 'A ring has two operations.' }] });
   await endMeeting(tess);
 
   const publish = (state) => Promise.all([tess.waitForResponse('**/lti/publish'), click(tess, 'lti-publish', state)]);
@@ -80,8 +85,23 @@ test('an instructor and a learner meet through a link in their course, and find 
   await click(ben, 'return');
   await says(ben, 'lti-recordings', 'no recordings');
   await publish(':not(:checked)');
+
+  await click(tess, 'lti-edit');
+  await click(tess, 'edit-recording');
+  await byId(tess, 'recording-title').fill('Rings');
+  await click(tess, 'save-title');
+  await says(tess, 'edit-saved', 'Saved');
+
   await ben.reload();
+  await says(ben, 'lti-play', 'Rings');
+  assert.equal(await has(ben, '[data-testid=lti-edit]'), false);
+  const room = ben.url();
   await click(ben, 'lti-play');
+  await byId(ben, 'player').waitFor();
+  await ben.goto(room);
+  await byId(ben, 'search').fill('operations');
+  await says(ben, 'match', 'A ring has two operations.');
+  await click(ben, 'match');
   await byId(ben, 'player').waitFor();
   assert.deepEqual([course.faults, ben.faults], [[], []]);
 });

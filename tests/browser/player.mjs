@@ -1,4 +1,4 @@
-// The player of one short recording with two speakers: in Firefox, under the rules of Safari, and in a background tab.
+// The player of one short recording with two speakers: in Firefox, under the rules of Safari, in a background tab, and without its codec.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
@@ -15,8 +15,9 @@ const LENGTH_SECONDS = 11;
 
 let node;
 let browser;
-/** The details of the recording, and the address of its page. */
+/** The details of the recording, what its player gets, and the address of its page. */
 let recording;
+let layout;
 let url;
 
 before(async () => {
@@ -35,7 +36,7 @@ before(async () => {
   await post(node.origin, `${path}/stop`, {}, node.token);
   await Promise.all([ada, bob].map((page) => page.context().close()));
   const { id } = await until('the combined video is ready', async () => (await read()).recordings.find(({ composition }) => composition.status === 'ready'));
-  recording = await read(`/${id}`);
+  [recording, layout] = await Promise.all([read(`/${id}`), read(`/${id}/playback`)]);
   url = `${node.url}/recordings/${id}`;
 });
 after(async () => {
@@ -50,6 +51,8 @@ async function open(browser, prepare, address = url) {
   await page.goto(address);
   return page;
 }
+
+const isMedia = ({ pathname }) => /\/recordings\/.*\.(?:webm|mp4)$/u.test(pathname);
 
 const plays = (page, what) =>
   eventually(`${what} plays`, page, () => {
@@ -98,7 +101,7 @@ function controlTab() {
 
 test('the player has the length that the list says, and nothing in it is cut off or covered', async () => {
   const page = await open(browser, undefined, `${node.url}/recordings`);
-  const [length] = (await page.getByTestId('recording').locator('small').textContent()).split(' · ');
+  const [length] = (await page.getByTestId('recording').locator('small').textContent()).trim().split(' · ');
   await page.getByTestId('recording').click();
   assert.equal((await page.getByTestId('time').textContent()).split(' / ')[1], length);
   const choice = await page.getByTestId('picture').evaluate((select) => {
@@ -106,27 +109,46 @@ test('the player has the length that the list says, and nothing in it is cut off
     select.style.maxWidth = 'none';
     return { text: select.selectedOptions[0].text, isCut: select.offsetWidth > width };
   });
-  assert.deepEqual(choice, { text: 'Combined video', isCut: false });
+  assert.deepEqual(choice, { text: 'Automatic', isCut: false });
   // Without a camera, the name is in the middle.
-  const [picture, button] = await Promise.all([page.locator('video.shown').boundingBox(), page.getByTestId('start').boundingBox()]);
+  const [picture, button] = await Promise.all([page.locator('video').first().boundingBox(), page.getByTestId('start').boundingBox()]);
   assert.ok(button.y > picture.y + picture.height * 0.6 && button.x > picture.x + picture.width * 0.6, JSON.stringify({ picture, button }));
   await close(page);
 });
 
-test('under the rules of Safari, one click plays the combined video and every speaker', async () => {
+test('under the rules of Safari, one click plays the sound and every camera', async () => {
   const page = await open(browser, (page) => page.addInitScript(enforceSafariRules));
   await page.getByTestId('start').click();
-  await plays(page, 'the combined video');
-  await page.getByTestId('back').click();
-  await page.getByTestId('picture').selectOption({ label: 'Automatic' });
+  await plays(page, 'the recording');
   for (const speaker of ['Ada', 'Bob']) {
-    const { name } = recording.tracks.find((track) => track.participant_name === speaker && track.source === 'microphone');
-    await eventually(`${speaker} is heard`, page, (name) => {
-      const sound = document.querySelector(`audio[data-medium="${name}"]`);
-      return sound?.paused === false && sound.currentTime > 0.5;
+    const { name } = recording.tracks.find((track) => track.participant_name === speaker && track.source === 'camera');
+    await page.getByTestId('picture').selectOption(name);
+    await eventually(`${speaker} is seen, and the sound plays`, page, (name) => {
+      const media = [document.querySelector(`video.shown[data-medium="${name}"]`), document.querySelector('[data-testid=player] audio')];
+      return media.every((one) => one?.paused === false && one.currentTime > 0.5);
     }, name);
   }
   assert.equal(await page.evaluate(() => window.refusals), 0);
+  await close(page);
+});
+
+test('under the same rules, a browser without the codecs plays the combined video', async () => {
+  const page = await open(browser, async (page) => {
+    await page.addInitScript(enforceSafariRules);
+    await page.addInitScript(() => void (HTMLMediaElement.prototype.canPlayType = (type) => (type.includes('webm') ? '' : 'maybe')));
+  });
+  await page.getByTestId('start').click();
+  await plays(page, 'the combined video');
+  assert.deepEqual(await page.locator('video.shown').evaluate(({ dataset, muted }) => [dataset.medium, muted, window.refusals]), ['recording.mp4', false, 0]);
+  await close(page);
+});
+
+test('a browser that fails to decode a camera goes on with the combined video', async () => {
+  const isClip = ({ pathname }) => layout.clips.some(({ name }) => pathname.endsWith(`/${name}`));
+  const page = await open(browser, (page) => page.route(isClip, (route) => route.fulfill({ contentType: 'video/webm', body: 'no video' })));
+  await page.getByTestId('start').click();
+  await plays(page, 'the combined video');
+  assert.equal(await page.locator('video.shown').getAttribute('data-medium'), 'recording.mp4');
   await close(page);
 });
 
@@ -136,37 +158,35 @@ test('a recording that was opened in a background tab plays after its links have
   const page = await open(browser, async (page) => {
     await page.addInitScript(controlTab);
     // Chrome loads no media in a tab that nobody has looked at.
-    await page.route('**/files/*', async (route) => {
+    await page.route(isMedia, async (route) => {
       const link = route.request().url();
       requested.push(link);
       await until('the tab is shown', () => expired.length > 0);
       await (expired.includes(link) ? route.fulfill({ status: 401 }) : route.continue());
     });
   });
-  await until('the video is requested', () => requested.length > 0);
+  await until('the media are requested', () => requested.length > 0);
   // The key of a link has the second in which it was issued.
   const second = Math.floor(Date.now() / 1000);
   await until('new links are different', () => Math.floor(Date.now() / 1000) > second);
   const old = [...requested];
   await page.evaluate(() => (window.skipped = 6 * 60_000));
-  await until('the video is requested with a new link', () => requested.some((link) => !old.includes(link)));
+  await until('the media are requested with a new link', () => requested.some((link) => !old.includes(link)));
   await page.evaluate(() => (window.isHidden = false));
   expired = old;
   await page.getByTestId('play').click();
   await plays(page, 'the recording');
-  assert.equal(await page.locator('video.shown').getAttribute('data-medium'), 'recording.mp4');
   await close(page);
 });
 
 test('the player says that the server is busy, and plays once it has room for the download', async () => {
   let isFull = true;
   const refusal = { status: 503, headers: { 'retry-after': '1' }, json: { code: 'NODE_FULL' } };
-  const page = await open(browser, (page) => page.route('**/files/recording.mp4*', (route) => (isFull ? route.fulfill(refusal) : route.continue())));
+  const page = await open(browser, (page) => page.route(isMedia, (route) => (isFull ? route.fulfill(refusal) : route.continue())));
   await page.getByTestId('play').click();
   await page.getByTestId('refused').waitFor();
   isFull = false;
   await plays(page, 'the recording');
-  assert.equal(await page.locator('video.shown').getAttribute('data-medium'), 'recording.mp4');
   assert.equal(await page.getByTestId('refused').count(), 0);
   await close(page);
 });

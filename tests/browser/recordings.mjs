@@ -133,8 +133,8 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   reportDuration(t, 'from the end of a recording until it plays', performance.now() - stopped, PLAYS_WITHIN_MS);
   await Promise.all(pages.map((page) => page.getByTestId('recording-indicator').waitFor({ state: 'detached' })));
   await eventually('sound and picture go on together', player, () => {
-    const [video, ...sounds] = document.querySelectorAll('[data-testid=player] :is(video.shown, audio)');
-    return video.currentTime > 2 && sounds.some((sound) => sound.currentTime > 2 && !sound.paused);
+    const [video, sound] = ['video.shown', 'audio'].map((tag) => document.querySelector(`[data-testid=player] ${tag}`));
+    return video?.currentTime > 2 && sound.currentTime > 2 && !sound.paused;
   });
 
   // Nothing of Cleo is in the recording, or on a disk.
@@ -149,11 +149,11 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
 
   // The transcript leads to the place in the recording.
   await player.getByTestId('line').getByText('The budget is approved.').waitFor();
-  await player.getByTestId('search-transcript').fill('PLAN');
-  await eventually('one line is found', player, () => document.querySelectorAll('[data-testid=line]').length === 1);
+  await player.getByTestId('search').fill('PLAN');
+  await eventually('one line is found', player, () => document.querySelectorAll('[data-testid=match]').length === 1);
   const at = details.data.files.some(({ name }) => name === 'transcript.json');
   assert.ok(at, 'the transcript can be downloaded');
-  await player.getByTestId('line').getByRole('button').click();
+  await player.getByTestId('match').click();
   await pressShortcut(player, 'c');
   await player.getByTestId('caption-lines').getByText('Next week we plan.').waitFor();
 

@@ -158,7 +158,8 @@ class Page {
       },
       fill: async (value) => {
         const field = await find();
-        await field.click({ count: 3 });
+        await field.click();
+        await field.evaluate((element) => element.select());
         await field.type(value);
       },
       press: async (key) => (await find()).press(key),
