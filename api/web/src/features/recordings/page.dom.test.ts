@@ -113,6 +113,12 @@ it("starts at a link's time, and after a reload where the viewer was", async () 
   expect(startPosition('r1'), 'it starts again after its end').toBeUndefined();
 });
 
+it("starts after the gap that a link's time is in", async () => {
+  history.replaceState(null, '', '/m/m1/recordings/r1?t=22');
+  await openPage();
+  expect(position()).toBe(30);
+});
+
 it("does not pass on an instructor's link", async () => {
   history.replaceState(null, '', '/m/m1/recordings/r1#share=a.b');
   server.respond(`GET ${LIST}/search`, { recordings: [found('r1', 'cells')], unreadable: [] });

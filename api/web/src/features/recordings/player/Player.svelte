@@ -117,7 +117,10 @@
     /* With a flex basis of 0, Firefox ignores the aspect ratio. */
     flex: auto;
     aspect-ratio: 16 / 9;
+    width: 100%;
     min-height: 0;
+    /* A phone that is held sideways must have room for the controls too. */
+    max-height: calc(100svh - 6rem);
     cursor: pointer;
   }
 
@@ -127,6 +130,7 @@
 
   .player:fullscreen .picture {
     aspect-ratio: auto;
+    max-height: none;
   }
 
   /* On a phone, the speaker is below the slide, which then has the whole width. */

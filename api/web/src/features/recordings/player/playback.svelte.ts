@@ -121,7 +121,10 @@ export class Playback {
       async (file) => parseTimeline(await file.text()),
       leaveOut,
     );
-    this.position = Math.min(this.recording.end_ms, Math.max(this.#start, position ?? 0));
+    // A link can name a time that has been cut since. Playback then begins after the cut.
+    const { sound } = this.#media;
+    const playable = recordingTime(sound, fileTime(sound, position ?? 0));
+    this.position = Math.min(this.recording.end_ms, Math.max(this.#start, playable));
   }
 
   /** The file loaded in each of `ELEMENTS`. */
