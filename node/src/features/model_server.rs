@@ -83,7 +83,7 @@ impl ModelServer {
         let url =
             Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https") && url.username().is_empty());
         let mut url = url.ok_or_else(|| {
-            invalid(setting, "write the base URL without a password, such as \"http://10.0.0.5:8080/v1\"")
+            invalid(setting, "write a URL such as \"http://10.0.0.5:8080/v1\", with its scheme and without a user name")
         })?;
         let path = url.path().trim_end_matches('/');
         let path = ROUTES.iter().find_map(|route| path.strip_suffix(route)).unwrap_or(path).to_owned();

@@ -21,6 +21,9 @@ const READING_MS_PER_CHARACTER: u64 = 60;
 /// The minimum display time of a subtitle, in milliseconds. Viewers need time to notice it.
 const READING_MS_MIN: u64 = 2_000;
 
+/// Without the signs that belong to a term, as in `C++` or `C#`.
+const PUNCTUATION: &str = "\"'“”„‘’‚«»「」『』()?!¿¡.,;:。、؟،";
+
 /// The search terms that a caption must contain.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Words(Vec<String>);
@@ -29,6 +32,17 @@ impl Words {
     /// Splits a search query into words, which can match in any order.
     pub(crate) fn new(text: &str) -> Self {
         Self(folded(text).split_whitespace().map(str::to_owned).collect())
+    }
+
+    /// Removes the quotation marks and the punctuation around each word, which speech recognition sets differently.
+    pub(crate) fn without_punctuation(mut self) -> Self {
+        for word in &mut self.0 {
+            let bare = word.trim_matches(|one| PUNCTUATION.contains(one));
+            if !bare.is_empty() {
+                *word = bare.to_owned();
+            }
+        }
+        self
     }
 
     pub(crate) const fn is_empty(&self) -> bool {

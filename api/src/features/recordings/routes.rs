@@ -446,6 +446,11 @@ fn read_change(fields: &mut Fields<'_>) -> Option<RecordingChange> {
     fields.about("hold", "A legal hold: the recording and its meeting can't be deleted. Administrators only.");
     fields.about("compose", "Whether to create the composite video. `true` also retries after a failure.");
     fields.about("retention_days", "Days to keep the recording after its end; `null` for no limit.");
+    fields.about("title", "The title; `null` for none.");
+    fields.about(
+        "cuts",
+        "The stretches that only hosts, co-hosts and administrators get. Replaces those that are not deleted.",
+    );
     let (is_held, composes) = (
         fields.protective(Protective::when("hold", true).hints("legal hold held"), Fields::boolean),
         fields.boolean("compose"),
@@ -453,11 +458,7 @@ fn read_change(fields: &mut Fields<'_>) -> Option<RecordingChange> {
     let days = fields.protective(Protective::always("retention_days"), |fields, name| {
         fields.removable(name, |fields| fields.integer(name, 1..=MAX_RETENTION_DAYS))
     });
-    fields.about("title", "The title; `null` for none.");
-    fields.about(
-        "cuts",
-        "The stretches that only hosts, co-hosts and administrators get. Replaces those that are not deleted.",
-    );
     let title = fields.removable("title", |fields| fields.text("title", 0..=MAX_TITLE)).map(Option::unwrap_or_default);
-    Some(RecordingChange { is_held, days, composes, title, cuts: read_cuts(fields) })
+    let cuts = fields.protective(Protective::always("cuts"), |fields, _| read_cuts(fields));
+    Some(RecordingChange { is_held, days, composes, title, cuts })
 }

@@ -81,7 +81,7 @@ pub(super) fn read_query(fields: &mut Fields<'_>) -> Option<(Words, Option<Recor
         "Words or word parts that a slide or a line of the transcript must all have. Ignores case and accents.",
     );
     let (text, only, page) = (fields.text("q", 1..=200), read_choice(fields), Page::read(fields, RECORDINGS_PER_PAGE));
-    Some((Words::new(&fields.require("q", text)?), only, page))
+    Some((Words::new(&fields.require("q", text)?).without_punctuation(), only, page))
 }
 
 pub(super) async fn search(

@@ -15,7 +15,7 @@ use crate::features::recordings::view::ViewBuilder;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
 use crate::http::endpoint::{Access, Endpoint};
-use crate::http::fields::Fields;
+use crate::http::fields::{Fields, Protective};
 use crate::http::origin::Site;
 use crate::http::participation::ParticipantRequest;
 use crate::http::problem::{Code, Problem};
@@ -131,7 +131,8 @@ fn read_change(fields: &mut Fields<'_>) -> Option<Change> {
     );
     let points =
         fields.list("points", SUMMARY_POINTS_MAX, |fields, path, item| fields.nested(path, item, read_point).flatten());
-    Some(Change { points, is_released: fields.boolean("released"), based_on: fields.integer("revision", 0..=u64::MAX) })
+    let is_released = fields.protective(Protective::when("released", false), Fields::boolean);
+    Some(Change { points, is_released, based_on: fields.integer("revision", 0..=u64::MAX) })
 }
 
 fn read_point(fields: &mut Fields<'_>) -> Option<SummaryPoint> {

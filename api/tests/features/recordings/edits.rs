@@ -185,6 +185,7 @@ async fn invalid_edits_name_their_field() {
         (cuts(&[(0, 1); 101]), "cuts"),
         (cuts(&[BREAK, (5, 5)]), "cuts.1.end_ms"),
         (json!({"cuts": [{"end_ms": 5}]}), "cuts.0.start_ms"),
+        (json!({"cut": [{"start_ms": 0, "end_ms": 5}]}), "cut"),
         (json!({"title": "x".repeat(201)}), "title"),
     ] {
         assert_eq!(lecture.scene.ask("host", "PATCH", &lecture.path, change).await.paths(), [field]);

@@ -295,6 +295,7 @@ async fn one_search_covers_the_slides_and_transcripts_of_the_recordings_that_a_v
     let first = ["0 transcript: Welcome to the eigenvalues", "0 slide: Eigenvalues"];
     let both = [first, ["1 transcript: More on EIGENVÄLUES", "1 slide: Eigenvalues"]].concat();
     assert_eq!(lecture.search("bob", "q=eigenval").await, both);
+    assert_eq!(lecture.search("bob", "q=%22Eigenvalues%3F%22").await, both);
     assert_eq!(lecture.search("bob", "q=eigenval&limit=1").await, first);
     assert_eq!(lecture.search("bob", "q=exam+answers").await, [""; 0]);
     let only = format!("q=space+vectors&recording_id={}", second.trim_start_matches("recordings/"));

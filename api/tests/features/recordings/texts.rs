@@ -91,6 +91,8 @@ async fn others_get_a_summary_once_a_host_has_edited_or_released_it() {
     assert_eq!(stale.status, StatusCode::CONFLICT);
     assert_eq!(class.points("bob").await, Value::Null);
     let points = json!([{"type": "Task", "text": "Read", "start_ms": 4_000}, {"text": "Values", "start_ms": 0}]);
+    class.get("host", "PATCH", "/summary", json!({"points": points, "release": false})).await;
+    assert_eq!(class.points("bob").await, Value::Null);
     class.get("host", "PATCH", "/summary", json!({"points": points})).await;
     assert_eq!(class.points("bob").await, json!(["Values", "Read"]));
 

@@ -107,6 +107,7 @@ impl School {
             let rule = |who| {
                 self.facts.may_see(who, meeting, recording) && self.facts.may_see_beginning(who, meeting, recording)
             };
+            let claim = claim.owed_if(self.facts.must_see_drafts(credential, meeting));
             claim.check(&format!("{what} from its beginning"), has_beginning, rule)?;
         }
         Ok(())

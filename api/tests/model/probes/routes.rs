@@ -94,20 +94,18 @@ impl School {
             let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
             claim.check(&format!("find {}", item.marker), false, |who| facts.may_see(who, &meeting, item))?;
         }
-        for item in meeting.items.iter().filter(|item| item.beginning.is_some() && !seen.contains(&item.aside())) {
-            let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
-            let rule = |who| facts.may_see(who, &meeting, item) && facts.may_see_beginning(who, &meeting, item);
-            claim.check(&format!("find {}", item.aside()), false, rule)?;
-        }
+        let gets_drafts = facts.must_see_drafts(credential, &meeting);
         for item in meeting.items.iter().filter(|item| item.beginning.is_some()) {
             let claim = claim.owed_if(!is_viewer && facts.must_see(credential.owner, &meeting, item));
-            if !seen.contains(&item.spoken()) {
-                claim.check(&format!("find {}", item.spoken()), false, |who| facts.may_see(who, &meeting, item))?;
-            }
-            if !seen.contains(&item.gist()) {
-                claim
-                    .check(&format!("find {}", item.gist()), false, |who| facts.may_see_summary(who, &meeting, item))?;
-            }
+            let find = |marker: String, is_draft: bool, rule: &dyn Fn(Person) -> bool| {
+                let claim = claim.owed_if(!seen.contains(&marker) && (!is_draft || gets_drafts));
+                claim.check(&format!("find {marker}"), false, |who| facts.may_see(who, &meeting, item) && rule(who))
+            };
+            let (is_cut, is_released) =
+                (item.beginning != Some(Beginning::Uncut), item.summary.is_some_and(|one| one.is_released));
+            find(item.spoken(), false, &|_| true)?;
+            find(item.aside(), is_cut, &|who| facts.may_see_beginning(who, &meeting, item))?;
+            find(item.gist(), !is_released, &|who| facts.may_see_summary(who, &meeting, item))?;
         }
         if leaks.is_empty() { Ok(()) } else { Err(leaks.join("; ")) }
     }

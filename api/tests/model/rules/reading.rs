@@ -86,6 +86,11 @@ impl Facts {
         item.witnesses.contains(&who) && (!(is_for_hosts || is_outdated) || self.is_host(who, meeting))
     }
 
+    /// Whether a credential must get the cuts and the drafts that its owner may see. An administrator needs the user token.
+    pub(crate) fn must_see_drafts(&self, credential: &Credential, meeting: &Meeting) -> bool {
+        self.is_host(credential.owner, meeting) || credential.secret == Secret::UserToken
+    }
+
     fn is_in_periods(&self, who: Person, meeting: &Meeting, item: &Item) -> bool {
         let is_invited = meeting.invited.contains(&who);
         let last_seen = meeting.last_seen.get(&(who, item.occurrence));
