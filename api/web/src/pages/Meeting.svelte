@@ -9,7 +9,6 @@
   import type { Embedded } from '../call/embedded.svelte';
   import ExitLink from '../features/embedding/ExitLink.svelte';
   import { EncryptionState, provideEncryption } from '../features/encryption/encryption.svelte';
-  import ChoosePerson from '../features/meetings/ChoosePerson.svelte';
   import { Entry } from '../features/meetings/entry.svelte';
   import { returningText } from '../features/participants/en';
   import { recordingText } from '../features/recordings/en';
@@ -246,7 +245,10 @@
 {:else if !hasWebRtc()}
   <Message title={text.prejoin.noWebRtc} details={text.prejoin.noWebRtcHint} />
 {:else if entry.step === 'choosing'}
-  <ChoosePerson {entry} otherLabel={returningText.joinAsOther} />
+  <Lazy
+    page={import('../features/meetings/ChoosePerson.svelte')}
+    props={{ entry, otherLabel: returningText.joinAsOther }}
+  />
 {:else if entry.step === 'ready' && entry.preview?.needsAccount}
   {@const words = text.prejoin}
   <Message

@@ -1,5 +1,5 @@
 // The check that runs when a meeting page loads: whether the meeting exists or has ended, and who this tab's user is.
-import { Api, ApiError, currentUser, StoredRecordings, type MeetingPreview } from '@plenary/client';
+import { Api, ApiError, currentUser, type MeetingPreview } from '@plenary/client';
 
 import { openApi, PageApi } from '../../rest/access';
 import { developmentToken } from '../../rest/development';
@@ -75,10 +75,11 @@ export class Entry {
     const invitation = rememberSecret('invitation', this.meeting, undefined);
     const tokens = [isPersonalInvitation(invitation) ? invitation : [], this.people.map(({ token }) => token)];
     const apis = [...own, ...tokens.flat().map((userToken) => new Api(ROOT, { userToken }))];
+    // `StoredRecordings` would add all of its methods to the first load.
     const lists = await Promise.all(
-      apis.map((api) => new StoredRecordings(api, this.meeting).list({ compose: false }).catch(() => [])),
+      apis.map((api) => api.inMeeting(this.meeting, 'GET', 'recordings?compose=false').catch(() => undefined)),
     );
-    this.hasRecordings = lists.flat().length > 0;
+    this.hasRecordings = lists.some((list) => list !== undefined && list.recordings.length > 0);
   }
 
   /** In the browser of the host of `plenary dev`, a new tab is a guest, unless the meeting admits none. */
