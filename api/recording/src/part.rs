@@ -24,6 +24,8 @@ const USUAL_FRAME_MS: u64 = 33;
 #[derive(Debug)]
 pub struct PartWriter {
     start_ms: u64,
+    /// Video that was captured before this time is moved to it.
+    video_from_ms: u64,
     tracks: Vec<TrackWriter>,
     whiteboards: BTreeMap<WhiteboardId, Section>,
     size: usize,
@@ -49,7 +51,14 @@ impl PartWriter {
     /// Begins a part. Any time between the end of the previous part and `start_ms` becomes a gap.
     #[must_use]
     pub const fn new(start_ms: u64) -> Self {
-        Self { start_ms, tracks: Vec::new(), whiteboards: BTreeMap::new(), size: 0 }
+        Self { start_ms, video_from_ms: 0, tracks: Vec::new(), whiteboards: BTreeMap::new(), size: 0 }
+    }
+
+    /// Begins the part with which a node starts or resumes recording. The keyframes that it has requested can have been
+    /// captured just before, and a viewer gets nothing from before the part.
+    #[must_use]
+    pub fn after_gap(start_ms: u64) -> Self {
+        Self { video_from_ms: start_ms, ..Self::new(start_ms) }
     }
 
     /// Adds the next frame of a track.
@@ -59,7 +68,7 @@ impl PartWriter {
             self.tracks.push(TrackWriter::new(track, frame.codec));
             self.tracks.len() - 1
         });
-        self.tracks[at].push(frame);
+        self.tracks[at].push(frame, if frame.codec.is_audio() { 0 } else { self.video_from_ms });
         self.size += frame.data.len();
     }
 
@@ -106,9 +115,9 @@ impl TrackWriter {
         }
     }
 
-    fn push(&mut self, frame: &Frame) {
+    fn push(&mut self, frame: &Frame, from_ms: u64) {
         // Keep times increasing: a new session's first frames may have been captured before the old session's last.
-        let earliest = self.last_ms().map_or(0, |last| last + 1);
+        let earliest = self.last_ms().map_or(from_ms, |last| last + 1);
         let time_ms = frame.time_ms.max(earliest);
         if frame.codec.is_audio() {
             self.fill_until(time_ms);
@@ -250,6 +259,14 @@ mod tests {
         let fragment =
             |fragment: &Fragment| (fragment.start_ms, fragment.duration_ms, fragment.frames, fragment.keyframe);
         index.streams[0].fragments.iter().map(fragment).collect()
+    }
+
+    #[test]
+    fn a_keyframe_from_just_before_a_resumption_is_moved_into_the_part() {
+        for (mut writer, start_ms) in [(PartWriter::after_gap(1_000), 1_000), (PartWriter::new(1_000), 980)] {
+            writer.push(camera(1), &picture(980, true));
+            assert_eq!(writer.finish(7_000).1.streams[0].fragments[0].start_ms, start_ms);
+        }
     }
 
     #[test]

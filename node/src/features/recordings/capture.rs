@@ -148,7 +148,7 @@ impl Capture {
             start,
             tracks: BTreeMap::new(),
             whiteboards: WhiteboardWriter::default(),
-            part: PartWriter::new(part_start_ms),
+            part: PartWriter::after_gap(part_start_ms),
             part_start_ms,
             keyframes_at_ms: part_start_ms + KEYFRAMES_AFTER_MS,
             speakers: SpeakerChanges::default(),
@@ -223,7 +223,7 @@ impl Capture {
         }
         if was_paused {
             // Start a new part after a pause, so that no part includes paused time.
-            (self.part, self.part_start_ms) = (PartWriter::new(now_ms), now_ms);
+            (self.part, self.part_start_ms) = (PartWriter::after_gap(now_ms), now_ms);
         }
         let is_long = now_ms.saturating_sub(self.part_start_ms) >= PART_MS;
         // An empty part is extended until there is media to write. The last part is stored even if it is empty, to
