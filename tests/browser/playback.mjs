@@ -440,7 +440,8 @@ test('a lecture plays at once and in sync, whatever happened in it', { timeout: 
   for (const [name, browser] of Object.entries({ Chromium: shared.browser, Firefox: firefox })) {
     await t.test(`from the recap in ${name}`, async (t) => {
       const page = await newPage(browser, DESKTOP);
-      await page.addInitScript((session) => void (location.href !== 'about:blank' && Object.assign(sessionStorage, session)), session);
+      await page.goto(host.origin);
+      await page.evaluate((session) => void Object.assign(sessionStorage, session), session);
       await page.goto(`${host.origin}/m/${host.meeting}/recap`);
       await click(page, 'recording');
       await byId(page, 'player').waitFor();
