@@ -1,21 +1,14 @@
 //! Chapters: the active speakers and screen shares of a recording.
 
-use plenary_model::{ParticipantId, Source};
+use plenary_model::Source;
 
 use crate::cuts::outside;
 use crate::index::Span;
 use crate::recording::{RecordingIndex, Track};
-use crate::turns::Turn;
+use crate::turns::{Chapter, Turn};
 
 /// A gap shorter than this does not end a screen share: some browsers send nothing while a screen is static.
 const STILL_SCREEN_MS: u64 = 15_000;
-
-/// An interval in which one participant was the active speaker or shared a screen.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Chapter {
-    pub participant: ParticipantId,
-    pub span: Span,
-}
 
 impl RecordingIndex {
     /// The chapters of the active speakers, starting at the first speech. A speaker stays active until another

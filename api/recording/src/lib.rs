@@ -37,6 +37,7 @@ pub mod scenes;
 mod silence;
 mod sound;
 mod speech;
+mod spoken;
 #[cfg(test)]
 mod testing;
 pub mod thumbnail;
@@ -44,7 +45,6 @@ mod turns;
 pub mod webvtt;
 mod whiteboard;
 
-pub use chapters::Chapter;
 pub use clip::Clip;
 pub use codec::Codec;
 pub use container::live;
@@ -55,6 +55,6 @@ pub use index::{IndexError, PartIndex, Span, TrackInfo};
 pub use part::{PartWriter, without_participant};
 pub use recording::{RecordingIndex, Track};
 pub use sound::{Sound, SoundBlock};
-pub use speech::AudioFragment;
-pub use turns::SpeakerChanges;
+pub use spoken::AudioFragment;
+pub use turns::{Chapter, SpeakerChanges};
 pub use whiteboard::{Whiteboard, WhiteboardWriter};

@@ -5,9 +5,9 @@ use std::iter::successors;
 
 use plenary_model::{ParticipantId, Source};
 
-use crate::chapters::Chapter;
 use crate::index::Span;
 use crate::recording::RecordingIndex;
+use crate::turns::Chapter;
 
 /// Scenes shorter than this are not shown, since they would only flicker.
 const SHORTEST_MS: u64 = 1_000;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use plenary_model::{ParticipantId, Source};
 
-use crate::chapters::Chapter;
 use crate::frame::Frame;
 use crate::index::{Span, TrackInfo};
 use crate::speech::PAUSE_MS;
@@ -14,6 +13,13 @@ const REMARK_MS: u64 = 2_000;
 
 /// Speech of this length is expected to go on. A cough is shorter.
 const ONSET_MS: u64 = 400;
+
+/// An interval in which one participant was the active speaker or shared a screen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Chapter {
+    pub participant: ParticipantId,
+    pub span: Span,
+}
 
 /// An active speaker.
 #[derive(Debug, Clone, Copy)]

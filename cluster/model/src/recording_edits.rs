@@ -1,7 +1,5 @@
 //! What hosts change in a recording afterwards: its title, and the stretches that are cut out.
 
-use super::{Recording, Timestamp};
-
 /// The title and the cuts of a recording.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct RecordingEdits {
@@ -55,49 +53,6 @@ impl Cut {
     #[must_use]
     pub const fn duration_ms(self) -> u64 {
         self.end_ms.saturating_sub(self.start_ms)
-    }
-}
-
-impl Recording {
-    #[must_use]
-    pub fn title(&self) -> Option<&str> {
-        self.edits.as_deref().map(|edits| edits.title.as_str()).filter(|title| !title.is_empty())
-    }
-
-    /// See [`RecordingEdits::cuts`].
-    #[must_use]
-    pub fn undoable_cuts(&self) -> &[Cut] {
-        self.edits.as_deref().map_or(&[], |edits| &edits.cuts)
-    }
-
-    /// See [`RecordingEdits::deleted`].
-    #[must_use]
-    pub fn deleted_cuts(&self) -> &[Cut] {
-        self.edits.as_deref().map_or(&[], |edits| &edits.deleted)
-    }
-
-    /// The cuts of both kinds, merged.
-    #[must_use]
-    pub fn all_cuts(&self) -> Vec<Cut> {
-        Cut::merged(self.undoable_cuts().iter().chain(self.deleted_cuts()).copied())
-    }
-
-    /// Whether something that lasted from `from` to `to` reaches into one of `cuts` of this recording.
-    #[must_use]
-    pub fn is_cut(&self, cuts: &[Cut], from: Timestamp, to: Timestamp) -> bool {
-        cuts.iter().any(|cut| cut.overlaps(from.millis_since(self.started_at), to.millis_since(self.started_at)))
-    }
-
-    /// [`Self::duration_ms`] without `cuts`, which must be merged.
-    #[must_use]
-    pub fn duration_without(&self, cuts: &[Cut]) -> u64 {
-        Cut { start_ms: 0, end_ms: self.duration_ms }.without(cuts).map(Cut::duration_ms).sum()
-    }
-
-    /// Whether a node must remove the media of deleted cuts from the parts. A hold postpones that.
-    #[must_use]
-    pub fn is_purge_due(&self) -> bool {
-        !self.is_held && self.edits.as_deref().is_some_and(|edits| edits.needs_purge)
     }
 }
 
