@@ -12,12 +12,13 @@ import sys
 import urllib.request
 
 import schemathesis
-from valid_requests import CALLERS, DESTROYS, FORM, HOST, MEETING, URL, account, ask, member, stop_streams, streamed, token, valid_request
+from valid_requests import CALLERS, DESTROYS, FORM, HOST, MEETING, RECORDING, URL, account, ask, member, stop_streams, streamed, token, valid_request
 
-# These operations need an identity provider, an LDAP server or a mail server, which this node does not have.
+# These operations need an identity provider, an LDAP server, a mail server or a model, which this node does not have.
 NEED_SERVERS = {
     "POST /api/auth/ldap/test",
     "POST /api/auth/reset/request",
+    *(f"{method} {RECORDING}/{path}" for method, path in (("POST", "transcript"), ("POST", "summary"), ("PATCH", "summary"))),
     *(f"POST /api/auth/sso/{path}" for path in ("start", "finish", "logout", "test/start", "test/finish")),
 }
 

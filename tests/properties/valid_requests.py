@@ -32,6 +32,7 @@ names = (f"somebody{number}" for number in itertools.count())
 sessions = []
 POLL = {"question": "Which day suits you?", "options": ["Monday", "Friday"]}
 QUESTION = {"text": "Will there be slides?"}
+CUTS = {"cuts": [{"start_ms": 0, "end_ms": 100}]}
 FORM = "multipart/form-data"
 # The node checks only the signatures of the images.
 SLIDE = {"small": b"RIFF0000WEBPVP8 ", "large": b"RIFF0000WEBPVP8 "}
@@ -109,14 +110,14 @@ def whiteboard():
     return {**path, "whiteboard_id": create(path, "whiteboards")["id"]}
 
 
-def deck():
+def deck(**fields):
     """Slides to which the first page can be added."""
-    path = present()
+    path = present(**fields)
     return {**path, "whiteboard_id": create(path, "whiteboards", {"slides": True})["id"], "page": "1"}
 
 
-def slide():
-    path = deck()
+def slide(**fields):
+    path = deck(**fields)
     url = f"{URL}/api/meeting/{path['meeting_id']}/whiteboards/{path['whiteboard_id']}/slides/1?{urllib.parse.urlencode(SLIDE_QUERY)}"
     parts = (b'--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n' % (name.encode(), image) for name, image in SLIDE.items())
     headers = {"Authorization": f"Bearer {HOST}", "Content-Type": f"{FORM}; boundary=b"}
@@ -168,11 +169,29 @@ def recording():
 
 def recorded():
     """A recording that has ended. It has no tracks, since nobody sends media."""
-    path = recording()
+    return ended(recording())
+
+
+def ended(path):
     create(path, "recordings/stop")
     url = f"/api/meeting/{path['meeting_id']}/recordings/{path['recording_id']}"
     until("the recording has ended", lambda: ask("GET", url)["status"] in ("ready", "failed"), DEADLINE_SECONDS)
     return path
+
+
+def lecture():
+    """A recording of a slide, with a line of transcript and a cut at its beginning."""
+    path = slide(features={"recording_enabled": True})
+    ask("PATCH", f"/api/meeting/{path['meeting_id']}/whiteboards/{path['whiteboard_id']}", {"shown": True, "page": 1})
+    path["recording_id"] = create(path, "recordings/start")["id"]
+    create(path, "recordings/consent", {"consent": True})
+    url = f"/api/meeting/{path['meeting_id']}/recordings/{path['recording_id']}"
+    until("two seconds are recorded", lambda: ask("GET", url)["duration_seconds"] >= 2, DEADLINE_SECONDS)
+    create(path, "captions", {"captions": [{"text": "Good morning", "name": "Bob"}]})
+    ended(path)
+    line = ask("GET", f"{url}/transcript")["lines"][0]["id"]
+    ask("PATCH", url, CUTS)
+    return {**path, "line_id": line, "file_name": "sound.webm"}
 
 
 def denied():
@@ -363,6 +382,7 @@ def of(make_path, body=None):
 
 
 MEETING = "/api/meeting/{meeting_id}"
+RECORDING = MEETING + "/recordings/{recording_id}"
 PARTICIPANT = MEETING + "/participants/{participant_id}"
 # For each operation, a function that creates the path parameters and, if needed, the body. Operations that are not
 # listed need no more than a live meeting and an empty body.
@@ -461,6 +481,17 @@ GOOD = {
     f"GET {MEETING}/recordings/{{recording_id}}/thumbnail": of(recorded),
     f"GET {MEETING}/recordings/{{recording_id}}/transcript": of(recorded),
     f"GET {MEETING}/recordings/{{recording_id}}/files/{{file_name}}": lambda: ({**recorded(), "file_name": "chat.txt"}, None),
+    f"GET {RECORDING}/playback": of(lecture),
+    f"GET {RECORDING}/playback/{{file_name}}": of(lecture),
+    f"GET {RECORDING}/subtitles": of(lecture),
+    f"POST {RECORDING}/purge": of(lecture, CUTS),
+    f"POST {RECORDING}/transcript": of(lecture),
+    f"PATCH {RECORDING}/transcript/{{line_id}}": of(lecture, {"text": "Good evening"}),
+    f"DELETE {RECORDING}/transcript/{{line_id}}": of(lecture),
+    f"GET {RECORDING}/summary": of(lecture),
+    f"POST {RECORDING}/summary": of(lecture),
+    f"PATCH {RECORDING}/summary": of(lecture, {"released": True}),
+    f"DELETE {RECORDING}/summary": of(lecture),
     f"DELETE {PARTICIPANT}/recordings": of(recorded),
     f"POST {MEETING}/stream/start": of(present, {}),
     f"GET {MEETING}/stream": of(stream),
@@ -516,6 +547,7 @@ GOOD = {
 QUERIES = {
     "GET /api/calendar.ics": lambda: {"token": ask("POST", "/api/me/calendar")["url"].split("token=")[1]},
     "GET /api/people": lambda: {"q": "bob"},
+    f"GET {MEETING}/recordings/search": lambda: {"q": "morning"},
     f"PUT {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": lambda: dict(SLIDE_QUERY),
 }
 # These always get an object of their own, because other requests still need the existing ones.
