@@ -383,6 +383,21 @@ def fill(binary: Path, folder: Path) -> None:
     (folder / "answers.json").write_text(json.dumps(kept, indent=1, ensure_ascii=False) + "\n")
 
 
+def play_recordings(node: Node, kept: dict[str, Any]) -> int:
+    """Everyone who could read a recording gets its playback, with all its files. Returns the number of files."""
+    readers = [("ada", f"/api/meeting/{kept['meetings'][-1]}{part}") for part in kept.get("content", [])]
+    readers += [(credential, path) for credential, method, path, _ in kept.get("requests", []) if method == "GET"]
+    count = 0
+    for credential, path in readers:
+        if not re.search(r"/recordings/recording_\w+$", path):
+            continue
+        token = node.token(credential) if credential in USERS else credential
+        playback = node.call("GET", f"{path}/playback", token)["data"]
+        names = [playback["sound"]["name"], *(clip["name"] for clip in playback["clips"]), *(slide["picture"] for slide in playback["slides"])]
+        count += len([node.call("GET", path_of(playback["file_url"]).replace("{name}", name), "") for name in names])
+    return count
+
+
 def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
     """Starts the nodes, and fails unless each gives the recorded responses."""
     began, lines = time.monotonic(), []
@@ -395,7 +410,8 @@ def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
         now = api_responses(node, kept)
         for path, old in kept["answers"].items():
             lines += [f"node {node.number}: {line}" for line in missing(old, now[path], path)]
-    print(f"{title}: {len(kept['answers'])} responses of {len(nodes)} nodes, {len(lines)} differences ({time.monotonic() - began:.1f} s)")
+    played = play_recordings(nodes[-1], kept)
+    print(f"{title}: {len(kept['answers'])} responses of {len(nodes)} nodes, {len(lines)} differences, {played} files played ({time.monotonic() - began:.1f} s)")
     if lines:
         raise SystemExit("\n".join(lines[:20]))
 
