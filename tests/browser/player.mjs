@@ -176,6 +176,7 @@ test('a recording that was opened in a background tab plays after its links have
   expired = old;
   await page.getByTestId('play').click();
   await plays(page, 'the recording');
+  assert.match(await page.locator('video.shown').first().getAttribute('data-medium'), /clip-\d+/u);
   await close(page);
 });
 
@@ -187,6 +188,7 @@ test('the player says that the server is busy, and plays once it has room for th
   await page.getByTestId('refused').waitFor();
   isFull = false;
   await plays(page, 'the recording');
+  assert.match(await page.locator('video.shown').first().getAttribute('data-medium'), /clip-\d+/u);
   assert.equal(await page.getByTestId('refused').count(), 0);
   await close(page);
 });
