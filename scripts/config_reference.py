@@ -28,7 +28,7 @@ Those marked *shared* must be [the same on every node](configuration.md#shared-s
 SHARED = "(shared) "
 # Sections and keys may be commented out.
 SECTION = re.compile(r"(?:# )?(\[+[a-z_.]+\]+)(?: +# (.*))?")
-KEY = re.compile(r"(?:# )?([a-z_]+) = (.*?)(?: +# (.*))?")
+KEY = re.compile(r"(?:# )?([a-z0-9_]+) = (.*?)(?: +# (.*))?")
 CONTINUATION = re.compile(r"#? +# (.*)")
 # Code, a TOML list or string, or a page in the same folder as the generated one.
 MARKUP = re.compile(r'`[^`]*`|(\["[^]]*\]|"[^"]*")|docs/operators/([\w-]+\.md)')

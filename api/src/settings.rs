@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use axum::http::HeaderValue;
 use ipnet::IpNet;
-use plenary_directory::model::{MailQuota, StorageQuota};
+use plenary_directory::model::{MailQuota, Savings, StorageQuota};
 use tokio::sync::watch;
 
 pub use crate::auth::turn::{BuiltInTurn, Turn};
@@ -63,6 +63,8 @@ pub struct Settings {
     pub warm_standby: bool,
     /// The largest video that clients should send, as the length of its shorter side in pixels.
     pub max_video_height: u16,
+    /// The savings of bytes and packets that clients may use.
+    pub savings: Savings,
     /// The public URL of the web client, such as `https://meet.example.org`. If absent, links use the host name of the
     /// request. With a path, such as `https://example.org/video`, all URLs of this server begin with it.
     pub url: Option<String>,
@@ -133,6 +135,7 @@ impl Settings {
             transfers: Transfers::default(),
             warm_standby: false,
             max_video_height: 2_160,
+            savings: Savings { alternatives: true, bundled_audio: true },
             url: None,
             sender: "plenary@localhost".to_owned(),
             sends_mails: false,

@@ -29,6 +29,7 @@ mod protective_fields;
 mod rest;
 mod resume;
 mod rights;
+mod savings;
 mod signalling;
 mod sizes;
 mod socket_io;

@@ -30,7 +30,8 @@ const SMALL_PARTS = [
   'copier|dropped-files|folding|keep-focus|save-file|table-options|tones|words',
   'moderation/limit|participants/(?:guests|names)|rest/activity',
   'client/src/(?:connection/(?:network-change|wait)|events|features/policies/rights|media/worker-script)',
-  'svelte/src/reactivity/[\\w-]+',
+  // Only the portal has reactive URLs.
+  'svelte/src/reactivity/(?!url)[\\w-]+',
 ];
 const smallParts: Rolldown.CodeSplittingGroup = {
   name: 'small-parts',

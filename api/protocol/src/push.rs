@@ -79,6 +79,9 @@ pub enum Push {
         source: SourceName,
         /// The RIDs of the layers from the client's offer (RFC 8852). Empty if the source is sent as a single stream.
         rids: Vec<String>,
+        /// If the source has two m-lines, the mids of those to send. Each counts as a layer.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        mids: Vec<String>,
         /// The maximum useful bitrate of each layer, or of the single stream, in bits per second. 0 means no limit.
         #[serde(default)]
         bitrates: Vec<u32>,

@@ -97,6 +97,9 @@ pub struct Joined {
     /// The node forwards a larger layer only if it is the smallest one of its track. Absent if there is no limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_video_height: Option<u16>,
+    /// The client may offer its screen in a second codec: see `tracks` of `offer`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub alternatives: bool,
 }
 
 /// The number of audio slots and video slots.

@@ -88,10 +88,17 @@ pub enum Request {
         /// The session description (RFC 8866). A source can have up to three simulcast layers (RFC 8853), smallest
         /// first.
         sdp: String,
-        /// The source that each sending m-line carries.
+        /// The source that each sending m-line carries. If `joined` has `alternatives`, `screen` can be named a second
+        /// time, for an m-line with the same picture in a more efficient codec. Neither may then have simulcast.
         tracks: Vec<OfferedTrack>,
         /// The mids of all slots, in the order in which they were added.
         slots: Vec<String>,
+        /// A shared screen may change to any other codec that all video slots have, and back.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        alternatives: bool,
+        /// While the participant may not unmute, Opus packets may have two frames, and media may be 30 ms later.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        bundled_audio: bool,
     },
     /// Adds a trickled ICE candidate (RFC 8838). The reply is `ok`.
     Candidate {

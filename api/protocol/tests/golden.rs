@@ -116,7 +116,7 @@ fn requests() {
     request(Request::StandBy { ticket: text("eyJ") }, &json!({"v": 1, "id": 7, "type": "stand_by", "ticket": "eyJ"}));
     let tracks = vec![OfferedTrack { mid: text("0"), source: SourceName::Microphone }];
     request(
-        Request::Offer { sdp: text("v=0"), tracks, slots: vec![text("4")] },
+        Request::Offer { sdp: text("v=0"), tracks, slots: vec![text("4")], alternatives: false, bundled_audio: false },
         &json!({"v": 1, "id": 7, "type": "offer", "sdp": "v=0", "tracks": [{"mid": "0", "source": "microphone"}],
                 "slots": ["4"]}),
     );
@@ -210,6 +210,7 @@ fn replies() {
             resume: Some(resumption()),
             time: Some(text("2025-07-30T10:05:00Z")),
             max_video_height: Some(1_080),
+            alternatives: false,
         })),
         &json!({"v": 1, "re": 7, "type": "joined", "participant": "participant_1", "session": "session_1", "node": 2,
                 "max_video_height": 1080,
@@ -293,7 +294,12 @@ fn pushes() {
         &json!({"v": 1, "seq": 3, "type": "switching", "mids": ["4", "6"]}),
     );
     push(
-        Push::Layers { source: SourceName::Camera, rids: vec![text("l"), text("m")], bitrates: vec![0, 400_000] },
+        Push::Layers {
+            source: SourceName::Camera,
+            rids: vec![text("l"), text("m")],
+            mids: Vec::new(),
+            bitrates: vec![0, 400_000],
+        },
         &json!({"v": 1, "seq": 3, "type": "layers", "source": "camera", "rids": ["l", "m"], "bitrates": [0, 400000]}),
     );
     push(

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{
-    ControlEvent, ControlRequest, MeetingId, NodeId, ParticipantId, RoomId, SessionId, Source, SourceType,
+    ControlEvent, ControlRequest, MeetingId, NodeId, ParticipantId, RoomId, Savings, SessionId, Source, SourceType,
 };
 use plenary_protocol::{Interest, SlotAnnouncement, SourceName};
 use serde::{Deserialize, Serialize};
@@ -58,6 +58,8 @@ pub enum MediaCommand {
     Candidate(String),
     /// The client's subscriptions.
     Interest(Interest),
+    /// The savings that apply to the client from now on.
+    Savings(Savings),
     /// Requests a keyframe for the track in a slot.
     Keyframe {
         /// The mid of the slot.
@@ -95,6 +97,8 @@ pub enum MediaEvent {
         source: Source,
         /// The RIDs from the client's offer.
         rids: Vec<String>,
+        /// The mids of the layers, if the source has an alternative.
+        mids: Vec<String>,
         /// The maximum useful bitrate of each layer, in bits per second.
         bitrates: Vec<u32>,
     },

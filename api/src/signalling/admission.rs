@@ -7,7 +7,8 @@ use std::time::Duration;
 use plenary_directory::claims::Claim;
 use plenary_directory::directory::ProposeError;
 use plenary_directory::model::{
-    Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, SessionId, Source,
+    Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, ParticipantStatus, PublishedTrack, Savings, SessionId,
+    Source,
 };
 use plenary_directory::state::{Command, Event, EventKind, Need, Place, Rejection, State};
 use plenary_protocol::{ErrorCode, Joined, MeetingInfo, PoolSize, ProtocolError, WaitingFor};
@@ -260,7 +261,7 @@ fn place_of(state: &State, grant: &Grant) -> Result<Option<Place>, ProtocolError
 }
 
 async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) -> Result<OpenedSession, ProtocolError> {
-    let Entry { grant, continues, has_ticket, redirect, e2ee: _, roster_limit, prepared } = entry;
+    let Entry { grant, continues, has_ticket, redirect, e2ee, roster_limit, prepared } = entry;
     let record = running_meeting(state, grant.meeting)?;
     // Without a ticket, the directory decides whether there is a session to continue.
     let is_continued = has_ticket || continues.is_some() && !grant.audience;
@@ -344,6 +345,12 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         let _ = prepared.start(SessionRequest { room, ..request });
     }
     let roster = subscription.roster(&state, participant, roster_limit);
+    // The library of Plenary 0.5 decrypts only VP8 and single Opus frames, and its nodes know no alternatives.
+    let is_clear = !record.e2ee && !e2ee;
+    let savings = Savings {
+        alternatives: app.settings.savings.alternatives && is_clear && state.cluster_version() >= 6,
+        bundled_audio: app.settings.savings.bundled_audio && is_clear,
+    };
     let joined = Joined {
         participant: grant.participant.to_string(),
         session: session.to_string(),
@@ -361,6 +368,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         resume: Some(resumption(app, &grant, session, address)),
         time: Some(app.services.clock.now().to_string()),
         max_video_height: Some(app.settings.max_video_height),
+        alternatives: savings.alternatives,
     };
     let admission = Admission {
         meeting: grant.meeting,
@@ -374,6 +382,7 @@ async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) ->
         is_prepared,
         muted: resumed_at.map(|revision| muted_at(&state, revision, participant)).unwrap_or_default(),
         room: state.participant(grant.meeting, grant.participant).and_then(|me| me.room),
+        savings,
         joined,
     };
     let viewer = permit.map(|permit| app.feature::<Audience>().add(grant.meeting, grant.participant, permit));

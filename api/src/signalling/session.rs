@@ -19,6 +19,7 @@ mod quality;
 mod replies;
 mod requests;
 mod rest;
+mod savings;
 mod standby;
 mod whiteboards;
 
@@ -26,7 +27,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use plenary_directory::model::{MeetingId, ParticipantId, RoomId, SessionId, Source, WhiteboardId};
+use plenary_directory::model::{MeetingId, ParticipantId, RoomId, Savings, SessionId, Source, WhiteboardId};
 use plenary_directory::state::{Command, State};
 use plenary_protocol::{
     ErrorCode, IceServer, Joined, MAX_FRAME_BYTES, MeetingState, ProtocolError, Push, PushFrame, Reply, RequestFrame,
@@ -36,6 +37,7 @@ use serde_json::Value;
 
 use self::replies::{Awaits, PendingReply};
 pub(crate) use self::rest::RestRequest;
+use self::savings::ClientSavings;
 pub(crate) use self::whiteboards::WhiteboardRequest;
 pub(crate) use self::whiteboards::whiteboard_not_found;
 use super::activities::ChangedActivities;
@@ -165,6 +167,8 @@ pub(crate) struct Admission {
     pub muted: Vec<Source>,
     /// The breakout room of the participant.
     pub room: Option<RoomId>,
+    /// The savings that the operator and the meeting allow.
+    pub savings: Savings,
     /// The reply to the client.
     pub joined: Joined,
 }
@@ -201,6 +205,7 @@ pub(crate) struct Session {
     sent_lists: Vec<Push>,
     /// The weak connections that the client knows of.
     sent_weaknesses: BTreeMap<ParticipantId, Weakness>,
+    savings: ClientSavings,
     preparation: Preparation,
     /// The connection stands by for a session on another node.
     stands_by: bool,
@@ -324,6 +329,7 @@ impl Session {
                 is_prepared,
                 muted,
                 room,
+                savings,
                 joined,
             }) => {
                 if !is_prepared {
@@ -333,7 +339,7 @@ impl Session {
                 self.phase = Phase::Joined { meeting, participant, session };
                 (self.revision, self.is_viewer, self.stands_by) = (joined.revision, is_viewer, false);
                 self.resumed_at = if is_resuming { u64::MAX } else { 0 };
-                (self.is_asked_to_move, self.room) = (false, room);
+                (self.is_asked_to_move, self.room, self.savings.allowed) = (false, room, savings);
                 self.resolve(Awaits::Admission, Reply::Joined(Box::new(joined)));
                 if audience > 0 {
                     self.push(Push::Audience { size: audience });

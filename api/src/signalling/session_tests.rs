@@ -42,6 +42,7 @@ fn admission() -> Admission {
         resume: None,
         time: None,
         max_video_height: None,
+        alternatives: false,
     };
     Admission {
         meeting: meeting(),
@@ -55,6 +56,7 @@ fn admission() -> Admission {
         is_prepared: false,
         muted: Vec::new(),
         room: None,
+        savings: Savings::default(),
         joined,
     }
 }

@@ -263,7 +263,13 @@ async fn negotiate(
     let Reply::Joined(joined) = client.request(join).await.map_err(to_problem)? else {
         return Err(Problem::internal());
     };
-    let offer = Request::Offer { sdp, tracks: media.tracks.clone(), slots: media.slots.clone() };
+    let offer = Request::Offer {
+        sdp,
+        tracks: media.tracks.clone(),
+        slots: media.slots.clone(),
+        alternatives: false,
+        bundled_audio: false,
+    };
     let Reply::Answer { sdp: answer } = client.request(offer).await.map_err(to_problem)? else {
         return Err(Problem::internal());
     };

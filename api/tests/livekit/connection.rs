@@ -78,7 +78,11 @@ async fn dynacast_turns_off_simulcast_layers_but_never_an_svc_stream() {
         let (mut ada, _) = application.join("ada", codec, &json!({})).await;
         publish(&mut ada, camera(&[codec])).await;
         let session = session_of(&server, codec, "ada");
-        inject(&server, session, MediaEvent::Layers { source: Source::Camera, rids, bitrates: vec![300_000] });
+        inject(
+            &server,
+            session,
+            MediaEvent::Layers { source: Source::Camera, rids, mids: Vec::new(), bitrates: vec![300_000] },
+        );
         inject(&server, session, MediaEvent::Paused(Vec::new()));
         let enabled = ada.until(|message| {
             if let Response::SubscribedQualityUpdate(update) = &message {

@@ -93,7 +93,7 @@ pub use recordings::{
     FormerComposition, Pause, ProofOfConsent, RecordedPart, Recording, RecordingStatus,
 };
 pub use sdp::check_sdp_size;
-pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, SessionOptions};
+pub use session_control::{Binding, ControlEvent, ControlRequest, Packet, Savings, SessionOptions};
 pub use slides::{SLIDE_PITCH, SLIDE_SIDE, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, slide_file};
 pub use summaries::{PointKind, Summary, SummaryPoint};
 pub use time::Timestamp;

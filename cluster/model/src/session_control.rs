@@ -20,6 +20,15 @@ pub struct SessionOptions {
     pub prompts_nomination: bool,
 }
 
+/// The ways to save bytes and packets that a client's receiver can handle.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct Savings {
+    /// A shared screen may change to its alternative codec and back.
+    pub alternatives: bool,
+    /// Two audio frames may share a packet, and video may wait for it.
+    pub bundled_audio: bool,
+}
+
 /// A request to the media worker of a session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ControlRequest {

@@ -217,6 +217,13 @@ impl Forwarder {
         self.current.is_none() && self.pending.is_none()
     }
 
+    /// Whether a packet is the newest of the current layer, and no switch is pending.
+    #[must_use]
+    pub fn is_next(&self, layer: LayerId, packet: &Packet) -> bool {
+        let is_next = |segment: &Segment| segment.layer == layer && segment.sequences.is_new(packet.sequence);
+        self.pending.is_none() && self.current.as_ref().is_some_and(is_next)
+    }
+
     /// Decides whether and how a packet of `layer` is forwarded.
     pub fn forward(&mut self, now: Instant, layer: LayerId, packet: &Packet) -> Forwarded {
         let outcome = if packet.codec.clock_rate() != self.timeline.kind().clock_rate() {

@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use plenary_codec::packet::Codec;
 use plenary_model::{
-    ControlEvent, ControlRequest, NodeId, ParticipantId, PublishedTrack, RoomId, SessionId, Source, TrackId,
+    ControlEvent, ControlRequest, NodeId, ParticipantId, PublishedTrack, RoomId, Savings, SessionId, Source, TrackId,
 };
 
 pub use crate::relay::Peer;
@@ -148,6 +148,8 @@ pub enum Input<'a> {
         /// Whether even active speakers and shared screens may be paused.
         is_urgent: bool,
     },
+    /// Whether the worker is busy enough to gain from holding a grid's video. It is not at first.
+    HoldGrids(bool),
 }
 
 /// A command from the node to an `Sfu`.
@@ -188,7 +190,8 @@ pub enum Command {
         /// An identifier that the answer echoes.
         request: u64,
         sdp: String,
-        /// The mid and the source of each m-line on which the client publishes.
+        /// The mid and the source of each m-line on which the client publishes. A screen's second m-line is its
+        /// [alternative](crate::layer::LayerShape::alternative).
         tracks: Vec<(String, Source)>,
         /// The mids of all receive slots. Existing slots come first.
         slots: Vec<String>,
@@ -205,6 +208,8 @@ pub enum Command {
         /// The new interest, which replaces the previous one.
         interest: Interest,
     },
+    /// Replaces the savings that a client accepts. A new session has none.
+    Savings { session: SessionId, savings: Savings },
     /// A client requests a keyframe of the track that a slot shows.
     Keyframe {
         session: SessionId,
@@ -382,6 +387,8 @@ pub enum SessionEvent {
         source: Source,
         /// The RIDs of the layers; empty when the client sends a single stream.
         rids: Vec<String>,
+        /// The mids of the layers; empty unless the source has an alternative.
+        mids: Vec<String>,
         /// The maximum useful bitrate of each layer, or of the single stream, in bit/s; 0 means no limit.
         bitrates: Vec<u32>,
     },

@@ -3,7 +3,11 @@
 //!
 //! The origin measures the layers, and reports them to every shard that pulls one. Audio, and video with a single
 //! encoding, has only layer 0.
+//!
+//! A screen can have an alternative instead: layer 1 is then the same picture in a more efficient codec
+//! (`adr/0018-alternative-codecs.md`).
 
+use plenary_codec::packet::Codec;
 use plenary_codec::size::Size;
 use plenary_codec::temporal::{self, MAX_TEMPORAL};
 use plenary_model::{ParticipantId, TrackId};
@@ -72,6 +76,19 @@ pub struct LayerShape {
     pub temporal_savings: [u8; MAX_TEMPORAL - 1],
     /// Whether the layer is being sent. Enabling a dormant layer takes a while.
     pub active: bool,
+    /// The layer's codec, if it is an alternative to the layer before it.
+    pub alternative: Option<Codec>,
+}
+
+/// The layers among which a receiver's layer is selected, and the number of the first. A receiver that `accepts` the
+/// alternative gets it, but waits for a dormant one only while it has a picture.
+pub(crate) fn layers_for(
+    shapes: &[LayerShape],
+    has_picture: bool,
+    accepts: impl FnOnce(Codec) -> bool,
+) -> (u8, &[LayerShape]) {
+    let [_, LayerShape { alternative: Some(codec), active, .. }] = shapes else { return (0, shapes) };
+    if (*active || has_picture) && accepts(*codec) { (1, &shapes[1..]) } else { (0, &shapes[..1]) }
 }
 
 impl LayerShape {

@@ -11,7 +11,7 @@ use std::time::Instant;
 
 use plenary_codec::packet::{Codec, Packet};
 use plenary_codec::size::Size;
-use plenary_model::{MediaKind, ParticipantId, RoomId, SessionId, Source, TrackId};
+use plenary_model::{MediaKind, ParticipantId, RoomId, Savings, SessionId, Source, TrackId};
 use str0m::Rtc;
 use str0m::media::Mid;
 
@@ -33,6 +33,7 @@ mod drive;
 mod egress;
 mod fault;
 mod handover;
+pub(crate) mod hold;
 pub(crate) mod ingress;
 mod key;
 mod liveness;
@@ -51,9 +52,10 @@ pub(crate) use config::RtcTemplate;
 pub use config::generate_certificate;
 use control::Control;
 pub(crate) use drive::Dirty;
-use drive::{MAX_HELD_PACKETS, Queued, receive};
+use drive::{Queued, receive};
 use egress::Egress;
 use egress::stream::Stream;
+use hold::{HeldFrame, Hold, MAX_HELD_PACKETS};
 use ingress::Ingress;
 pub(crate) use key::{SessionKey, Sessions};
 use liveness::Liveness;
@@ -74,6 +76,7 @@ pub(crate) struct Session {
     /// Whether the session was connected in advance, for a join or a move, and is not yet part of its room.
     pub(crate) is_prepared: bool,
     pub(crate) interest: Interest,
+    pub(crate) savings: Savings,
     pub(crate) slots: Vec<Slot>,
     pub(crate) table: SlotTable,
     /// Tracks whose codec the client does not support, with their publishers. They are not forwarded.
@@ -91,7 +94,7 @@ pub(crate) struct Session {
     pub(crate) is_busy: bool,
     /// When a track last stopped being paused.
     resumed_at: Option<Instant>,
-    /// Published sources for which the client still applies the layer limits of the previous room.
+    /// Published sources whose layer limits the client has to get again, because its room or their layers have changed.
     pub(crate) stale_limits: Vec<Source>,
     /// The size of the video slot pool that the client was last asked to negotiate.
     pub(crate) requested_pool: usize,
@@ -100,10 +103,12 @@ pub(crate) struct Session {
     pub(crate) ufrag: Option<String>,
     /// Set by [`Effects`](crate::shard::effects::Effects).
     pub(crate) dirty: Dirty,
-    /// Whether video waits for more packets. See [`Session::set_video_count`].
-    holds_video: bool,
+    /// How long video waits for more packets. See [`Session::choose_hold`].
+    video_hold: Option<Hold>,
     /// When held video has to be sent.
     pub(crate) held_until: Option<Instant>,
+    /// The audio frames that wait for their successors, at most one per slot.
+    held_frames: Vec<HeldFrame>,
     /// When the worker's timer for this session fires.
     pub(crate) timer: Option<Instant>,
     pub(crate) publishing: PublishLimit,
@@ -163,6 +168,7 @@ impl Session {
             view_only: false,
             is_prepared: false,
             interest: Interest { video: VideoInterest::Speakers { max: 25 }, audio: true },
+            savings: Savings::default(),
             slots: Vec::new(),
             table: SlotTable::default(),
             unsupported: Vec::new(),
@@ -178,8 +184,9 @@ impl Session {
             checks: Checks::default(),
             ufrag: None,
             dirty: Dirty::No,
-            holds_video: false,
+            video_hold: None,
             held_until: None,
+            held_frames: Vec::new(),
             timer: None,
             publishing: PublishLimit::default(),
             broken: false,
@@ -228,7 +235,9 @@ impl Session {
             self.liveness.start_connecting(now);
             self.mids = checked.mids;
             self.receiver.negotiate(&mut self.rtc, &checked.tracks, &self.mids);
-            self.ingress.publish(checked.tracks);
+            for source in self.ingress.publish(checked.tracks, |mid| sdp::formats::preferred(&self.rtc, mid)) {
+                self.mark_stale_limits(source);
+            }
             self.unsupported.clear();
             self.renew_slots(now, checked.slots);
             self.ufrag = Some(self.rtc.direct_api().local_ice_credentials().ufrag);
@@ -377,8 +386,9 @@ impl Session {
         // Audio takes held video along, and can then be the short last datagram of its train.
         if (is_video || self.held_until.is_some()) && self.opener.is_some() {
             self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
-            if is_video && self.holds_video && self.queued.len() < MAX_HELD_PACKETS && !rewritten.first_of_layer {
-                return Delivery::Held;
+            let can_wait = is_video && self.queued.len() < MAX_HELD_PACKETS && !rewritten.first_of_layer;
+            if let Some(hold) = self.video_hold.filter(|_| can_wait) {
+                return Delivery::Held(hold);
             }
         } else if !self.egress.send(now, stream, rewritten, format, csrc, packet) {
             return Delivery::Dropped;
@@ -419,7 +429,7 @@ impl Session {
     /// Requests a keyframe of one layer from the publishing client. The PLI leaves with the next [`Session::flush`].
     pub(crate) fn request_keyframe(&mut self, now: Instant, source: Source, layer: u8) -> bool {
         let Some(line) = self.ingress.line(source) else { return false };
-        let mid = line.mid;
+        let mid = line.mid(layer.into());
         let Some(layer) = line.layer_mut(layer) else { return false };
         let is_sent = self.receiver.request_keyframe(now, mid, layer.rid);
         layer.keyframes_asked += u64::from(is_sent);
@@ -431,14 +441,27 @@ impl Session {
         self.receiver.set_cap(now, cap);
     }
 
-    /// The sizes of the layers in which the client publishes a source, as far as they are known.
-    pub(crate) fn layers(&mut self, source: Source) -> Vec<Size> {
-        self.ingress.line(source).map_or_else(Vec::new, |line| line.sizes())
+    /// Whether a track may be sent in an alternative with this codec.
+    pub(crate) fn accepts_alternative(&self, codec: Codec) -> bool {
+        let mut video = self.slots.iter().filter(|slot| slot.kind == MediaKind::Video);
+        self.savings.alternatives && video.all(|slot| slot.stream.as_ref().and_then(|one| one.format(codec)).is_some())
     }
 
-    /// Whether the client publishes a source with simulcast, so that single layers can be turned off.
+    /// See [`ingress::Publication::layers`].
+    pub(crate) fn layers(&mut self, source: Source) -> Vec<(Size, Option<Codec>)> {
+        self.ingress.line(source).map_or_else(Vec::new, |line| line.layers())
+    }
+
+    /// Whether the client publishes a source in several streams, so that single layers can be turned off.
     pub(crate) fn is_simulcast(&mut self, source: Source) -> bool {
         self.ingress.line(source).is_some_and(|line| line.is_simulcast())
+    }
+
+    /// Makes the client get the layer limits of a source again.
+    pub(crate) fn mark_stale_limits(&mut self, source: Source) {
+        if !self.stale_limits.contains(&source) {
+            self.stale_limits.push(source);
+        }
     }
 
     /// Whether the layer limits of a source must be sent to the client again. Clears the flag.
@@ -448,9 +471,11 @@ impl Session {
         self.stale_limits.len() < before
     }
 
-    /// The RIDs of these layers of a source.
-    pub(crate) fn rids(&mut self, source: Source, layers: &[u8]) -> Vec<String> {
-        let Some(line) = self.ingress.line(source) else { return Vec::new() };
-        layers.iter().filter_map(|layer| line.layer_mut(*layer)?.rid).map(|rid| rid.to_string()).collect()
+    /// The RIDs of these layers of a source, and their mids if it has an alternative.
+    pub(crate) fn layer_names(&mut self, source: Source, layers: &[u8]) -> (Vec<String>, Vec<String>) {
+        let Some(line) = self.ingress.line(source) else { return Default::default() };
+        let rids = layers.iter().filter_map(|layer| line.layer_mut(*layer)?.rid).map(|rid| rid.to_string()).collect();
+        let with_mids = if line.alternative.is_some() { layers } else { &[] };
+        (rids, with_mids.iter().map(|layer| line.mid((*layer).into()).to_string()).collect())
     }
 }

@@ -3,7 +3,7 @@
 //! [`Sfu::handle_input`] forwards packets immediately: when it returns, a packet is in the queues of its subscribers.
 //! Sending happens in [`Sfu::poll_output`], which reconciles shards and then flushes one session at a time. A driver may
 //! therefore pass in a whole batch of datagrams before it drains the outputs, and each subscriber's packets leave together.
-//! Only the video of a large grid can wait longer, for its next audio packet or a timeout.
+//! Only the packets of a large grid or a listener can wait longer, for the next audio packet or a timeout.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;
@@ -17,6 +17,7 @@ use crate::limits::CheckLimit;
 use crate::random::Random;
 use crate::relay::{Frame, WorkerLocation};
 use crate::rtcp::wallclock::WallClock;
+use crate::session::hold::Hold;
 use crate::session::{RtcTemplate, Session, SessionKey, SessionOutput, Sessions};
 use crate::shard::effects::{Effects, Handles, count};
 use crate::shard::shedding::Level;
@@ -82,6 +83,7 @@ pub struct Sfu {
     links: BTreeSet<NodeId>,
     pending_pulls: VecDeque<PendingPull>,
     shedding: Level,
+    holds_grids: bool,
     video: VideoQueue,
     effects: Effects,
     round: Round,
@@ -123,6 +125,7 @@ impl Sfu {
             links: BTreeSet::new(),
             pending_pulls: VecDeque::new(),
             shedding: Level::NONE,
+            holds_grids: false,
             video: VideoQueue::default(),
             effects: Effects::default(),
             round: Round::default(),
@@ -146,6 +149,7 @@ impl Sfu {
             Input::Command(command) => return self.handle_command(command),
             Input::Relay { from, frame } => self.handle_frame(from, frame),
             Input::ScaleVideo { percent, is_urgent } => self.scale_video(percent, is_urgent),
+            Input::HoldGrids(holds) => self.holds_grids = holds,
             Input::PeerUp(peer) => {
                 if let Peer::Node(node) = peer {
                     self.links.insert(node);
@@ -186,8 +190,8 @@ impl Sfu {
             TimerOwner::Session(_) => (at, WakeReason::Session),
             TimerOwner::Shard(_) => (at, WakeReason::Shard),
         });
-        match self.effects.held.front() {
-            Some((until, _)) if timer.is_none_or(|(at, _)| *until < at) => Some((*until, WakeReason::Session)),
+        match self.effects.held.next() {
+            Some(until) if timer.is_none_or(|(at, _)| until < at) => Some((until, WakeReason::Session)),
             _ => timer,
         }
     }
@@ -248,9 +252,11 @@ impl Sfu {
     }
 
     fn handle_timeout(&mut self) {
-        while let Some((until, key)) = self.effects.held.pop_front_if(|(until, _)| *until <= self.now) {
-            if let Some(session) = self.sessions.get_mut(key).filter(|session| session.held_until == Some(until)) {
+        while let Some((until, key)) = self.effects.held.pop_due(self.now) {
+            if let Some(session) = self.sessions.get_mut(key).filter(|session| session.is_held_until(until)) {
                 self.effects.mark_sent(key, session);
+                let now = self.now;
+                self.run_isolated(key, |session, _| session.release_frames(now));
             }
         }
         while let Some(owner) = self.timers.pop_due(self.now) {
@@ -350,6 +356,12 @@ impl Sfu {
             max_video_height: self.settings.max_video_height,
             linger: self.settings.linger,
             shedding: self.shedding,
+            holds: match (self.shedding, self.holds_grids) {
+                (Level::NONE, true) => &[Hold::Listener, Hold::Grid],
+                (Level::NONE, false) => &[Hold::Listener],
+                // Held video would be in the way of audio.
+                _ => &[],
+            },
             links: &self.links,
             sessions: &mut self.sessions,
             effects: &mut self.effects,

@@ -23,6 +23,7 @@ use crate::capture::RemoteClock;
 use crate::io::{RoomView, SessionEvent};
 use crate::layer::LayerId;
 use crate::relay::{Cascade, WorkerLocation};
+use crate::session::hold::Hold;
 use crate::session::{Session, SessionKey, Sessions};
 use crate::stats::{ParticipantStats, SessionStats};
 use crate::tap::TapId;
@@ -69,6 +70,8 @@ pub(crate) struct ShardContext<'a> {
     pub(crate) max_video_height: u16,
     pub(crate) linger: Duration,
     pub(crate) shedding: shedding::Level,
+    /// The holds that the worker's load allows for video.
+    pub(crate) holds: &'static [Hold],
     /// The nodes with a link to this one.
     pub(crate) links: &'a BTreeSet<NodeId>,
     pub(crate) sessions: &'a mut Sessions,
@@ -269,10 +272,8 @@ impl Shard {
         self.speakers.remove(id);
         self.tracks.remove(&id);
         // The track returns if its publisher has only muted everything in a large room.
-        if let Some(session) = context.sessions.key(id.session).and_then(|key| context.sessions.get_mut(key))
-            && !session.stale_limits.contains(&id.source)
-        {
-            session.stale_limits.push(id.source);
+        if let Some(session) = context.sessions.key(id.session).and_then(|key| context.sessions.get_mut(key)) {
+            session.mark_stale_limits(id.source);
         }
     }
 

@@ -33,6 +33,16 @@ pub struct TapTrack {
     /// The maximum video height in pixels; for portrait video, the width. If all layers are larger, the smallest is
     /// delivered. Ignored for audio.
     pub max_height: u16,
+    /// Whether a screen may be delivered in its AV1 alternative. The codec can then change at any keyframe.
+    pub accepts_av1: bool,
+}
+
+impl TapTrack {
+    /// A source in the codec that every receiver can decode.
+    #[must_use]
+    pub const fn new(participant: ParticipantId, source: Source, max_height: u16) -> Self {
+        Self { participant, source, max_height, accepts_av1: false }
+    }
 }
 
 /// A packet of a track.
@@ -84,7 +94,7 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true }
+        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true, alternative: None }
     }
 
     const CAMERA: [LayerShape; 3] = [shape(320, 180, 150_000), shape(640, 360, 500_000), shape(1_280, 720, 1_700_000)];

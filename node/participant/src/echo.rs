@@ -71,7 +71,7 @@ impl Echo {
     pub(crate) fn answer(&mut self, request: &Request) -> Reply {
         match request {
             Request::Join { .. } => Reply::Joined(Box::new(joined())),
-            Request::Offer { sdp, tracks, slots } => {
+            Request::Offer { sdp, tracks, slots, .. } => {
                 let known = |line: &&str| !self.ignored.iter().any(|ignored| line.starts_with(ignored));
                 let sdp: String = sdp.split_inclusive('\n').filter(known).collect();
                 let offer = SdpOffer::from_sdp_string(&sdp).unwrap();
@@ -178,6 +178,7 @@ pub(crate) fn joined() -> Joined {
         resume: None,
         time: None,
         max_video_height: None,
+        alternatives: false,
     }
 }
 

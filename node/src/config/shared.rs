@@ -70,6 +70,7 @@ impl Config {
             quotas.cluster_mb,
             quotas.cluster_meetings,
             recording.camera_height,
+            recording.av1_screens,
             recording.compose,
             recording.compose_on_demand,
             recording.keep_days,

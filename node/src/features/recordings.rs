@@ -73,6 +73,8 @@ const MAX_CONCURRENT_FINISHES: usize = 4;
 pub(crate) struct Settings {
     /// The maximum height of recorded camera video, in pixels.
     pub(crate) height: u16,
+    /// Whether screens are recorded in their AV1 alternative.
+    pub(crate) accepts_av1: bool,
     /// How long an ended recording waits for unreadable parts before it becomes playable without them.
     pub(crate) wait: Duration,
     /// The folder for parts that can't be stored yet, and its limit in bytes.
@@ -98,10 +100,18 @@ pub(crate) struct Settings {
 
 impl Settings {
     pub(crate) fn from_config(config: &Config) -> Self {
-        let config::Recording { camera_height, compose, compose_on_demand, keep_days, wait_seconds, spool_mb } =
-            config.recording;
+        let config::Recording {
+            camera_height,
+            av1_screens,
+            compose,
+            compose_on_demand,
+            keep_days,
+            wait_seconds,
+            spool_mb,
+        } = config.recording;
         Self {
             height: camera_height,
+            accepts_av1: av1_screens,
             wait: Duration::from_secs(wait_seconds.into()),
             spool: config.storage_parent().join("spool"),
             spool_bytes: u64::from(spool_mb) * 1_000_000,

@@ -8,8 +8,7 @@ use plenary_api::auth::{Keyring, Provider, SamlProvider};
 use plenary_api::settings::{Settings, Turn};
 use plenary_api::{Server, Services};
 use plenary_directory::clock::Clock;
-use plenary_directory::model::ExternalProcessing;
-use plenary_directory::model::MailQuota;
+use plenary_directory::model::{ExternalProcessing, MailQuota, Savings};
 use tokio_util::sync::CancellationToken;
 
 use super::parts::Parts;
@@ -126,6 +125,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         next_request_within: Duration::from_secs(http.idle_timeout.into()),
         warm_standby: http.warm_standby,
         max_video_height: config.media.max_video_height,
+        savings: Savings { alternatives: config.media.av1_screens, bundled_audio: config.media.bundle_audio },
         turn: (!turn.urls.is_empty()).then(|| Turn { urls: turn.urls.clone(), secret: turn.secret.0.clone() }),
         built_in_turn: crate::turn::built_in(config),
         meetings_kept: config.retention.meeting_period(),

@@ -14,6 +14,7 @@ pub(super) fn to_command(session: SessionId, command: MediaCommand) -> Command {
         MediaCommand::Offer { request, sdp, tracks, slots } => Command::Offer { session, request, sdp, tracks, slots },
         MediaCommand::Candidate(candidate) => Command::Candidate { session, candidate },
         MediaCommand::Interest(wanted) => Command::Interest { session, interest: interest(&wanted) },
+        MediaCommand::Savings(savings) => Command::Savings { session, savings },
         MediaCommand::Keyframe { mid } => Command::Keyframe { session, mid },
         MediaCommand::Start(SessionRequest { session: id, participant, room, audience, .. }) => {
             Command::StartSession { prepared: session, session: id, participant, room, view_only: audience }
@@ -49,7 +50,7 @@ pub(super) fn to_media_event(event: SessionEvent) -> MediaEvent {
         SessionEvent::Silent => MediaEvent::Silent,
         SessionEvent::Slots(changes) => MediaEvent::Slots(changes.into_iter().map(announcement).collect()),
         SessionEvent::Switching(mids) => MediaEvent::Switching(mids),
-        SessionEvent::Layers { source, rids, bitrates } => MediaEvent::Layers { source, rids, bitrates },
+        SessionEvent::Layers { source, rids, mids, bitrates } => MediaEvent::Layers { source, rids, mids, bitrates },
         SessionEvent::Busy(busy) => MediaEvent::Busy(busy),
         SessionEvent::Paused(pictures) => MediaEvent::Paused(pictures),
         SessionEvent::Unsupported(tracks) => MediaEvent::Unsupported(

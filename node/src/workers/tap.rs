@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! let mut tap = taps.open(room);
-//! tap.select(vec![TapTrack { participant, source: Source::Camera, max_height: 720 }]);
+//! tap.select(vec![TapTrack::new(participant, Source::Camera, 720)]);
 //! while let Some(TapPacket { participant, source, packet, .. }) = tap.next().await { … }
 //! ```
 
@@ -202,7 +202,7 @@ mod tests {
         mailbox.control(Message::PeerUp(Peer::Node(PUBLISHER))).expect("room for a message");
         mailbox.control(Message::Command(Command::Room(view))).expect("room for a message");
         let mut tap = Taps::new(workers.mailboxes()).open(room);
-        tap.select(vec![TapTrack { participant, source, max_height: 0 }]);
+        tap.select(vec![TapTrack::new(participant, source, 0)]);
 
         let bytes = timeout(DEADLINE, sent.recv()).await.expect("it is pulled").expect("the worker runs");
         let frame = wire::decode(&bytes, Instant::now().into_std()).expect("a frame");

@@ -7,8 +7,9 @@ import { eventually, newPage } from './browser.mjs';
  * Joins the meeting of `link` on a page of its node. With a `width`, the participant publishes a canvas of one colour and
  * a tone, which is silent until `window.voice` is enabled. The page has `meeting`, `chat` and `breakouts`, and its `id` is the participant id.
  */
-export async function joinWithLibrary(browser, link, name, { width, ...options } = {}) {
+export async function joinWithLibrary(browser, link, name, { width, prepare, ...options } = {}) {
   const page = await newPage(browser, { viewport: { width: 200, height: 100 } });
+  await prepare?.(page);
   await page.goto(`${new URL(link).origin}/`);
   await page.evaluate(recordKeys);
   const id = await page.evaluate(async ({ link, name, width, options }) => {

@@ -73,8 +73,8 @@ export async function runCommand(...args) {
 const NO_LOAD_LIMITS = { PLENARY__MEDIA__SOFT_LIMIT: '0', PLENARY__MEDIA__HARD_LIMIT: '0' };
 
 /** Starts Plenary, after `prefix` if there is one, and waits for a line that matches `expected`; `found` is the match. */
-export async function startProcess(args, home, expected, { environment = {}, prefix = [] } = {}) {
-  const [command, ...words] = [...prefix, BINARY, ...args];
+export async function startProcess(args, home, expected, { environment = {}, prefix = [], binary = BINARY } = {}) {
+  const [command, ...words] = [...prefix, binary, ...args];
   const child = spawn(command, words, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...NO_LOAD_LIMITS, ...environment } });
   let log = '';
   child.stderr.on('data', (data) => (log += data));

@@ -2,8 +2,9 @@
 import { newPage } from './browser.mjs';
 
 /** Connects a page without Plenary's client: sends an offer by HTTP POST and applies the answer. */
-export async function connectStandardClient(browser, url, endpoint, directions) {
+export async function connectStandardClient(browser, url, endpoint, directions, prepare = undefined) {
   const page = await newPage(browser);
+  await prepare?.(page);
   await page.goto(`${new URL(url).origin}/livez`);
   const location = await page.evaluate(async ({ path, directions }) => {
     const pc = (window.pc = new RTCPeerConnection());

@@ -90,7 +90,7 @@ impl Node {
         let locations = members.iter().map(|member| (member.node, member.worker)).collect();
         let of_member = |MemberView { participant, .. }: &MemberView| {
             let participant = *participant;
-            [Source::Microphone, Source::Camera].map(|source| TapTrack { participant, source, max_height: 720 })
+            [Source::Microphone, Source::Camera].map(|source| TapTrack::new(participant, source, 720))
         };
         let tracks = members.iter().flat_map(of_member).collect();
         self.command(Command::Tap { tap: TapId::new(1), room: *ROOM, tracks });

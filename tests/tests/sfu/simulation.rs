@@ -291,7 +291,7 @@ impl Simulation {
 
     /// Subscribes a tap on a node to a peer's microphone, and to its camera at up to `max_height` pixels.
     pub(crate) fn tap(&mut self, node: usize, peer: usize, max_height: u16) {
-        let track = |source| TapTrack { participant: participant(peer), source, max_height };
+        let track = |source| TapTrack::new(participant(peer), source, max_height);
         let tracks = vec![track(Source::Microphone), track(Source::Camera)];
         self.command(node, Command::Tap { tap: TapId::new(1), room: room(), tracks });
         self.process_outputs();
@@ -409,8 +409,9 @@ impl Simulation {
                 resume: None,
                 time: None,
                 max_video_height: None,
+                alternatives: false,
             })),
-            Request::Offer { sdp, tracks, slots } => {
+            Request::Offer { sdp, tracks, slots, .. } => {
                 let tracks = tracks.into_iter().map(|track| (track.mid, source_of(track.source))).collect();
                 return self.command(home, Command::Offer { session, request: id, sdp, tracks, slots });
             }
@@ -472,7 +473,9 @@ impl Simulation {
                 Push::Slots { slots: changes.iter().map(announce).collect() }
             }
             SessionEvent::Switching(mids) => Push::Switching { mids },
-            SessionEvent::Layers { source, rids, bitrates } => Push::Layers { source: name_of(source), rids, bitrates },
+            SessionEvent::Layers { source, rids, mids, bitrates } => {
+                Push::Layers { source: name_of(source), rids, mids, bitrates }
+            }
             SessionEvent::Paused(pictures) => {
                 let picture = |(participant, source): (ParticipantId, Source)| PausedPicture {
                     participant: participant.to_string(),

@@ -108,7 +108,7 @@ export function screenDegradation({ hint }: Content): RTCDegradationPreference {
   return hint === 'motion' ? 'maintain-framerate' : 'maintain-resolution';
 }
 
-function isText(hint: string): boolean {
+export function isText(hint: string): boolean {
   return hint === 'detail' || hint === 'text';
 }
 
@@ -152,7 +152,7 @@ export function addSender(
 
 /** The layers of a source that subscribers need. */
 export interface LayerRequest {
-  /** Empty for a source without simulcast. */
+  /** Empty for a source with one stream. For a screen with an alternative, these are mids. */
   rids: readonly string[];
   /** The highest useful bitrate of each layer, in bit/s; 0 means no limit. */
   bitrates: readonly number[];
@@ -166,10 +166,11 @@ export function applyLayerRequest(
   encodings: RTCRtpEncodingParameters[],
   layers: readonly Layer[],
   request: LayerRequest | undefined,
+  mid?: string | null,
 ): void {
   const places = encodings.map(({ rid }, index) => {
     if (request === undefined) return index < INITIAL_LAYERS ? index : -1;
-    return rid === undefined ? index : request.rids.indexOf(rid);
+    return request.rids.length === 0 && rid === undefined ? index : request.rids.indexOf(rid ?? mid ?? '');
   });
   for (const [index, encoding] of encodings.entries()) {
     // Browsers require non-decreasing sizes, even for inactive encodings.

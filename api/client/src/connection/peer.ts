@@ -1,7 +1,8 @@
 // The RTCPeerConnection of a session.
 //
 // Except for viewers, it has four sending m-lines (microphone, camera, screen, screen audio). They exist from the
-// start and get their tracks by `replaceTrack`. It also has a pool of receive slots, which only grows.
+// start and get their tracks by `replaceTrack`. A screen can get a second one (`alternative.ts`). The connection also
+// has a pool of receive slots, which only grows.
 import { frameGates, type GateListener } from '../media/frame-gates';
 import type { SlotKind } from '../media/slots';
 import type { IceServer, Offer, OfferedTrack, PoolSize, SourceName } from '../protocol/messages';
@@ -49,7 +50,7 @@ interface Slot {
 
 export class Peer {
   readonly pc: RTCPeerConnection;
-  readonly #senders = new Map<SourceName, Sender>();
+  readonly senders = new Map<SourceName | 'alternative', Sender>();
   readonly #slots: Slot[] = [];
   readonly #uninstallTransforms: (() => void)[] = [];
   readonly #playout: Playout;
@@ -61,7 +62,7 @@ export class Peer {
     /** Undefined for a receive-only connection. */
     tracks: LocalTracks | undefined,
     private events: PeerEvents,
-    private readonly encryption?: FrameEncryption,
+    readonly encryption?: FrameEncryption,
     isBridge?: boolean,
   ) {
     const knowsFrames = 'VideoFrame' in globalThis && 'metadata' in VideoFrame.prototype;
@@ -101,11 +102,11 @@ export class Peer {
     await this.pc.setLocalDescription({ type: 'offer', sdp: withStereo(created, this.#stereoParameters()) });
     const sdp = this.pc.localDescription?.sdp;
     if (sdp === undefined) throw new Error('the browser created no session description');
-    const tracks: OfferedTrack[] = [...this.#senders].map(([source, { transceiver }]) => ({
-      mid: midOf(transceiver.mid),
-      source,
-    }));
-    return { sdp, tracks, slots: this.#slots.map(({ transceiver }) => midOf(transceiver.mid)) };
+    const tracks: OfferedTrack[] = [...this.senders.values()]
+      .filter(({ isOffered }) => isOffered)
+      .map(({ source, transceiver }) => ({ mid: midOf(transceiver.mid), source }));
+    const slots = this.#slots.map(({ transceiver }) => midOf(transceiver.mid));
+    return { sdp, tracks, slots, alternatives: true, bundled_audio: true };
   }
 
   /** Uses these servers and credentials from the next ICE restart on. */
@@ -120,14 +121,14 @@ export class Peer {
   }
 
   async acceptAnswer(sdp: string): Promise<void> {
-    const isMusic = this.#senders.get('microphone')?.isMusic === true;
+    const isMusic = this.senders.get('microphone')?.isMusic === true;
     await this.pc.setRemoteDescription({ type: 'answer', sdp: isMusic ? withMusic(sdp) : sdp });
     this.#negotiatedMusic = isMusic;
   }
 
   /** Whether the microphone has changed between speech and music. The encoder follows only at the next answer. */
   get needsOffer(): boolean {
-    return this.#negotiatedMusic !== (this.#senders.get('microphone')?.isMusic === true);
+    return this.#negotiatedMusic !== (this.senders.get('microphone')?.isMusic === true);
   }
 
   /** Withdraws an offer that the server rejected. */
@@ -136,22 +137,22 @@ export class Peer {
   }
 
   async replaceTrack(source: SourceName, track: MediaStreamTrack | undefined): Promise<void> {
-    await this.#senders.get(source)?.replaceTrack(track);
+    await Promise.all(this.#sendersOf(source).map((sender) => sender.replaceTrack(track)));
   }
 
   /** The local source that an m-line carries. */
   sourceOf(mid: string): SourceName | undefined {
-    return [...this.#senders].find(([, { transceiver }]) => transceiver.mid === mid)?.[0];
+    return [...this.senders.values()].find(({ transceiver }) => transceiver.mid === mid)?.source;
   }
 
   /** Sends only the layers of a source that subscribers need. */
   requestLayers(source: SourceName, request: LayerRequest): void {
-    this.#senders.get(source)?.requestLayers(request);
+    for (const sender of this.#sendersOf(source)) sender.requestLayers(request);
   }
 
   /** Scales cameras and screens down, so that their shorter side has at most this many pixels. */
   limitHeight(maxHeight: number): void {
-    for (const sender of this.#senders.values()) sender.limitHeight(maxHeight);
+    for (const sender of this.senders.values()) sender.limitHeight(maxHeight);
   }
 
   /**
@@ -177,9 +178,13 @@ export class Peer {
     this.pc.onicecandidateerror = null;
     this.pc.ontrack = null;
     this.pc.close();
-    for (const sender of this.#senders.values()) sender.close();
+    for (const sender of this.senders.values()) sender.close();
     for (const uninstall of this.#uninstallTransforms.splice(0)) uninstall();
     this.#frame?.remove();
+  }
+
+  #sendersOf(source: SourceName): Sender[] {
+    return [...this.senders.values()].filter((sender) => sender.source === source);
   }
 
   #configuration(): RTCConfiguration {
@@ -191,7 +196,7 @@ export class Peer {
     const screenShare = new MediaStream();
     const add = (source: SourceName, stream: MediaStream): void => {
       const sender = new Sender(this.pc, source, tracks[source], stream);
-      this.#senders.set(source, sender);
+      this.senders.set(source, sender);
       // Nothing can be sent before the first offer, and there is no offer if this throws.
       if (this.encryption !== undefined) this.#uninstallTransforms.push(this.encryption.install(sender.transceiver));
     };
@@ -208,8 +213,8 @@ export class Peer {
   #stereoParameters(): (StereoParameter | undefined)[] {
     const audio = this.pc.getTransceivers().filter(({ receiver }) => receiver.track.kind === 'audio');
     return audio.map((transceiver) => {
-      if (transceiver === this.#senders.get('screen_audio')?.transceiver) return 'sprop-stereo=1';
-      return transceiver === this.#senders.get('microphone')?.transceiver ? undefined : 'stereo=1';
+      if (transceiver === this.senders.get('screen_audio')?.transceiver) return 'sprop-stereo=1';
+      return transceiver === this.senders.get('microphone')?.transceiver ? undefined : 'stereo=1';
     });
   }
 

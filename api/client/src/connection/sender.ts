@@ -18,6 +18,9 @@ const CONTENT_INTERVAL_MS = 1000;
 
 export class Sender {
   readonly transceiver: RTCRtpTransceiver;
+  /** Whether offers name the m-line as a track. */
+  isOffered = true;
+  maxHeight = DEFAULT_CONTENT.maxHeight;
   /** Queues parameter changes, because an `RTCRtpSender` accepts only one at a time. */
   readonly #updates = new LatestQueue<void>(() => this.#update());
   readonly #timer: ReturnType<typeof setInterval> | undefined;
@@ -25,12 +28,11 @@ export class Sender {
   #request: LayerRequest | undefined;
   /** The content for which the encodings were chosen. */
   #content = DEFAULT_CONTENT;
-  #maxHeight = DEFAULT_CONTENT.maxHeight;
 
   constructor(
     pc: RTCPeerConnection,
-    private readonly source: SourceName,
-    private track: MediaStreamTrack | undefined,
+    readonly source: SourceName,
+    public track: MediaStreamTrack | undefined,
     stream: MediaStream,
   ) {
     this.#content = this.#currentContent();
@@ -54,7 +56,7 @@ export class Sender {
 
   /** Scales video down, so that its shorter side has at most this many pixels. */
   limitHeight(maxHeight: number): void {
-    this.#maxHeight = maxHeight;
+    this.maxHeight = maxHeight;
     this.#followContent();
   }
 
@@ -74,7 +76,7 @@ export class Sender {
     const hint = track.contentHint;
     if (this.source !== 'camera' && this.source !== 'screen') return { ...this.#content, hint };
     const { width = 0, height = 0 } = track.getSettings();
-    return { ...this.#content, ...(width * height > 0 && { width, height }), hint, maxHeight: this.#maxHeight };
+    return { ...this.#content, ...(width * height > 0 && { width, height }), hint, maxHeight: this.maxHeight };
   }
 
   #followContent(): void {
@@ -94,6 +96,7 @@ export class Sender {
         parameters.encodings,
         layersOf(this.source, content, parameters.encodings.length),
         this.#request,
+        this.transceiver.mid,
       );
       if (this.source === 'screen') parameters.degradationPreference = screenDegradation(content);
       await sender.setParameters(parameters);

@@ -95,6 +95,8 @@ export class Session {
   /** The latest ICE servers of the session's node. */
   #iceServers: IceServer[] = [];
   #restartingIce = false;
+  /** Whether the node takes a second codec for the screen, and we have not added one yet. */
+  #mayAddAlternative = false;
   #closed = false;
   /** Makes a pending `start` fail. */
   #abort: (reason: Error) => void = () => undefined;
@@ -142,7 +144,7 @@ export class Session {
     const aborted = new Promise<never>((_, reject) => (this.#abort = reject));
     await Promise.race([this.#joinAndNegotiate(parameters), aborted]);
     this.#negotiated = this.#peer !== undefined;
-    void this.#followMusic();
+    this.#followTracks();
     this.publish(publish());
   }
 
@@ -212,7 +214,7 @@ export class Session {
     if (this.#withholdsTracks) return;
     // Ignore the error if the connection has closed: the next connection starts with the new track.
     await this.#peer?.replaceTrack(source, track).catch(() => undefined);
-    if (source === 'microphone') void this.#followMusic();
+    this.#followTracks();
   }
 
   async leave(): Promise<void> {
@@ -278,6 +280,7 @@ export class Session {
     this.#joined = true;
     this.#iceServers = joined.ice_servers;
     this.#peer?.limitHeight(joined.max_video_height ?? Infinity);
+    this.#mayAddAlternative = joined.alternatives === true;
     if (this.#withholdsTracks) this.#attachTracks();
     if (this.reception?.isConnected() === true) this.events.mediaProblem(undefined);
     else if (this.reception !== undefined)
@@ -299,7 +302,7 @@ export class Session {
     for (const candidate of this.#earlyCandidates.splice(0)) this.#sendCandidate(candidate);
     this.events.joined(joined);
     this.events.accessRenewed({ iceServers: joined.ice_servers });
-    void this.#growPool(joined.pool);
+    this.#growPool(joined.pool);
   }
 
   /** Sends offers one at a time: each has to be answered before the next one is made. */
@@ -318,18 +321,28 @@ export class Session {
     return answered;
   }
 
-  async #followMusic(): Promise<void> {
+  /** Makes another offer if `change` returns true. */
+  readonly #renegotiate = async (change: (peer: Peer) => boolean): Promise<void> => {
     await this.#negotiation;
     const peer = this.#peer;
-    if (this.#closed || !this.#negotiated || peer?.needsOffer !== true) return;
-    await this.#negotiate(() => peer.createOffer()).catch(ignore);
+    if (!this.#closed && peer !== undefined && change(peer))
+      await this.#negotiate(() => peer.createOffer()).catch(ignore);
+  };
+
+  /** Negotiates what the tracks need: music for the microphone, and a second codec for a screen. */
+  #followTracks(): void {
+    if (!this.#negotiated) return;
+    void this.#renegotiate((peer) => peer.needsOffer);
+    if (this.#mayAddAlternative && this.tracks?.screen !== undefined) this.#addAlternative().catch(ignore);
   }
 
-  async #growPool(size: PoolSize): Promise<void> {
-    await this.#negotiation;
-    const peer = this.#peer;
-    if (this.#closed || peer?.growPool(size) !== true) return;
-    await this.#negotiate(() => peer.createOffer()).catch(ignore);
+  async #addAlternative(): Promise<void> {
+    this.#mayAddAlternative = false;
+    await (await import('./alternative')).addAlternative(this.#renegotiate);
+  }
+
+  #growPool(size: PoolSize): void {
+    void this.#renegotiate((peer) => peer.growPool(size));
   }
 
   /**
@@ -438,10 +451,9 @@ export class Session {
     if (this.#closed) return;
     switch (push.type) {
       case 'layers':
-        return this.#peer?.requestLayers(push.source, { rids: push.rids, bitrates: push.bitrates ?? [] });
+        return this.#peer?.requestLayers(push.source, { rids: push.mids ?? push.rids, bitrates: push.bitrates ?? [] });
       case 'pool':
-        void this.#growPool(push.size);
-        return;
+        return this.#growPool(push.size);
       case 'slots':
       case 'switching':
         this.reception?.announce(push);

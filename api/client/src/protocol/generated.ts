@@ -251,6 +251,8 @@ export interface Interest {
 
 /** The data of a new session. */
 export interface Joined {
+  /** The client may offer its screen in a second codec: see `tracks` of `offer`. */
+  alternatives?: boolean;
   /** The ICE servers for the `RTCPeerConnection`. */
   ice_servers: IceServer[];
   /** The largest video that the client should send: the length of the picture's shorter side in pixels, such as 1080. The node forwards a larger layer only if it is the smallest one of its track. Absent if there is no limit. */
@@ -536,7 +538,7 @@ export type Push =
   | { busy: boolean; type: 'busy' }
   | { slots: SlotAnnouncement[]; type: 'slots' }
   | { mids: string[]; type: 'switching' }
-  | { bitrates?: number[]; rids: string[]; source: SourceName; type: 'layers' }
+  | { bitrates?: number[]; mids?: string[]; rids: string[]; source: SourceName; type: 'layers' }
   | { pictures: PausedPicture[]; type: 'paused' }
   | { tracks: UnsupportedTrack[]; type: 'unsupported' }
   | (Pool & { type: 'pool' })
@@ -687,7 +689,7 @@ export type Request =
   | { limit?: number; type: 'limit_roster' }
   | { meeting: string; type: 'prepare' }
   | { ticket: string; type: 'stand_by' }
-  | { sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }
+  | { alternatives?: boolean; bundled_audio?: boolean; sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }
   | { candidate?: string; type: 'candidate' }
   | { tracks: TrackInfo[]; type: 'publish' }
   | (Interest & { type: 'interest' })

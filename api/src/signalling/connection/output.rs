@@ -108,8 +108,9 @@ where
                 Output::Media(command) => self.media(command),
                 Output::Lists => {
                     if let Some((meeting, me, _)) = self.opened {
-                        let lists = lists_of(&self.app.directory().read_local(), meeting, me, self.session.is_host());
-                        self.session.handle_lists(lists);
+                        let state = self.app.directory().read_local();
+                        self.session.handle_lists(lists_of(&state, meeting, me, self.session.is_host()));
+                        self.session.review_savings(&state);
                         self.review_pages();
                     }
                 }
@@ -247,9 +248,11 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         let cost = match &command {
             MediaCommand::Offer { .. } => OFFER,
             MediaCommand::Interest(_) | MediaCommand::Keyframe { .. } => CHOICE,
-            MediaCommand::Candidate(_) | MediaCommand::Start(_) | MediaCommand::Control(_) | MediaCommand::Close => {
-                Duration::ZERO
-            }
+            MediaCommand::Candidate(_)
+            | MediaCommand::Savings(_)
+            | MediaCommand::Start(_)
+            | MediaCommand::Control(_)
+            | MediaCommand::Close => Duration::ZERO,
         };
         self.pace.charge(cost, now());
         self.media_setup.observe_command(&command, now());

@@ -53,6 +53,7 @@ impl Session {
                         lists |= std::mem::replace(&mut self.room, entry.room) != entry.room;
                         // A webinar asks for consent only on stage.
                         lists |= self.roster.as_ref().is_some_and(RosterView::is_webinar);
+                        lists |= self.savings.follow_record();
                     }
                     session_end = session_end.or_else(|| self.session_end_of(event.revision, entry));
                     changes.push(RosterChange::Set { member: member_of(entry, |id| shared.is_unverified(id)) });
@@ -244,6 +245,7 @@ impl Session {
         self.is_host = record.is_some_and(|me| me.role.can_moderate());
         self.room = record.and_then(|me| me.room);
         self.handle_lists(lists_of(state, meeting, me, self.is_host));
+        self.review_savings(state);
         self.request_activities();
         self.meeting_changed(state.listed_meeting(meeting).map(|record| record.status));
     }

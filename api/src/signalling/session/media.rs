@@ -26,8 +26,8 @@ impl Session {
             MediaEvent::Silent => self.push(Push::MediaSilent),
             MediaEvent::Slots(slots) => self.push(Push::Slots { slots }),
             MediaEvent::Switching(mids) => self.push(Push::Switching { mids }),
-            MediaEvent::Layers { source, rids, bitrates } => {
-                self.push(Push::Layers { source: source_name(source), rids, bitrates });
+            MediaEvent::Layers { source, rids, mids, bitrates } => {
+                self.push(Push::Layers { source: source_name(source), rids, mids, bitrates });
             }
             MediaEvent::Paused(pictures) => {
                 let picture = |(participant, source): (ParticipantId, _)| PausedPicture {

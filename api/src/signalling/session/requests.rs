@@ -1,9 +1,9 @@
 //! Handles the requests of a client.
 
-use plenary_directory::model::{MeetingId, ParticipantId, SessionId};
+use plenary_directory::model::{MeetingId, ParticipantId, Savings, SessionId};
 use plenary_directory::state::Command;
 use plenary_protocol::{
-    ErrorCode, FieldError, MAX_FRAME_BYTES, OfferedTrack, Reply, Request, RequestFrame, TrackInfo, VERSION,
+    ErrorCode, FieldError, MAX_FRAME_BYTES, OfferedTrack, Reply, Request, RequestFrame, SourceName, TrackInfo, VERSION,
 };
 
 use super::{Awaits, MAX_QUEUED_REQUESTS, Output, Phase, Preparation, RestRequest, Session, WhiteboardRequest};
@@ -58,12 +58,13 @@ impl Session {
                 self.outputs.push_back(Output::StandBy { ticket });
             }
             Request::Ping => self.reply_now(id, Reply::Ok),
-            Request::Offer { sdp, tracks, slots } if self.stands_by || self.preparation == Preparation::AwaitsOffer => {
+            Request::Offer { sdp, tracks, slots, alternatives, bundled_audio }
+                if self.stands_by || self.preparation == Preparation::AwaitsOffer =>
+            {
                 if !self.stands_by {
                     self.preparation = Preparation::Offered;
                 }
-                self.expect_reply(id, Awaits::Answer);
-                self.outputs.push_back(Output::EarlyOffer(offer(id, sdp, tracks, slots)));
+                self.offer(id, sdp, tracks, slots, Savings { alternatives, bundled_audio });
             }
             Request::Candidate { candidate } if self.stands_by || self.is_preparing() => {
                 self.media(id, MediaCommand::Candidate(candidate));
@@ -86,9 +87,8 @@ impl Session {
                 let message = "you have already joined: open another connection for this request";
                 self.reply_now(id, Reply::Error(error(ErrorCode::AlreadyJoined, message)));
             }
-            Request::Offer { sdp, tracks, slots } => {
-                self.expect_reply(id, Awaits::Answer);
-                self.outputs.push_back(Output::Media(offer(id, sdp, tracks, slots)));
+            Request::Offer { sdp, tracks, slots, alternatives, bundled_audio } => {
+                self.offer(id, sdp, tracks, slots, Savings { alternatives, bundled_audio });
             }
             Request::Candidate { candidate } => self.media(id, MediaCommand::Candidate(candidate)),
             Request::Publish { tracks } => self.publish(id, &tracks),
@@ -159,6 +159,27 @@ impl Session {
         }
     }
 
+    fn offer(&mut self, id: u64, sdp: String, tracks: Vec<OfferedTrack>, slots: Vec<String>, accepted: Savings) {
+        let mut screens = tracks.iter().filter(|track| track.source == SourceName::Screen);
+        if let Some(second) = screens.nth(1).filter(|_| !self.savings.allowed.alternatives) {
+            let message = format!(
+                "`tracks` names mid {}: the screen is named twice, which needs `alternatives` in `joined`",
+                second.mid
+            );
+            return self
+                .reply_now(id, Reply::Error(field_error(ErrorCode::InvalidField, "tracks", "invalid", message)));
+        }
+        let tracks = tracks.into_iter().map(|track| (track.mid, source(track.source))).collect();
+        let offer = MediaCommand::Offer { request: id, sdp, tracks, slots };
+        self.expect_reply(id, Awaits::Answer);
+        self.outputs.push_back(if self.identity().is_some() {
+            Output::Media(offer)
+        } else {
+            Output::EarlyOffer(offer)
+        });
+        self.accept_savings(accepted);
+    }
+
     fn media(&mut self, id: u64, command: MediaCommand) {
         self.outputs.push_back(Output::Media(command));
         self.reply_now(id, Reply::Ok);
@@ -197,9 +218,4 @@ impl Session {
             self.outputs.push_back(Output::Propose(command(meeting, participant, session)));
         }
     }
-}
-
-fn offer(request: u64, sdp: String, tracks: Vec<OfferedTrack>, slots: Vec<String>) -> MediaCommand {
-    let tracks = tracks.into_iter().map(|track| (track.mid, source(track.source))).collect();
-    MediaCommand::Offer { request, sdp, tracks, slots }
 }

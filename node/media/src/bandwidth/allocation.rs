@@ -267,7 +267,7 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true }
+        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true, alternative: None }
     }
 
     const fn path(available: f64) -> Option<PathCapacity> {

@@ -6,7 +6,7 @@
 //! pull, release | … | room u128 | session u128 | layer and source : u8 | handle u32 |
 //! keyframe      | … | room u128 | session u128 | layer and source : u8 |
 //! nack          | … | room u128 | session u128 | layer and source : u8 | handle u32 | sequences u48 … |
-//! shapes        | … | room u128 | session u128 | source u8 | (width u16 | height u16 | bitrate u32 | savings u8 u8 | active u8) … |
+//! shapes        | … | room u128 | session u128 | source u8 | (width u16 | height u16 | bitrate u32 | savings u8 u8 | alternative·16 + active : u8) … |
 //! budgets       | … | room u128 | session u128 | source u8 | (only tapped·128 + subscribers : u8 | bits u32) × 3 |
 //! via           | … | room u128 | session u128 | source u8 | nodes u64 … |
 //! message       | … | room u128 | lane u8 | contents, as `crate::message` has them … |
@@ -131,7 +131,7 @@ pub fn encode(frame: &Frame, out: &mut Vec<u8>) {
                 out.extend_from_slice(&shape.size.height.to_be_bytes());
                 out.extend_from_slice(&shape.bitrate.to_be_bytes());
                 out.extend_from_slice(&shape.temporal_savings);
-                out.push(shape.active.into());
+                out.push(shape.alternative.map_or(0, codec_number) << CODEC_SHIFT | u8::from(shape.active));
             }
         }
         Frame::Budgets { room, track, budgets } => {
@@ -224,6 +224,18 @@ const fn codec_number(codec: Codec) -> u8 {
     }
 }
 
+const fn read_codec(number: u8) -> Result<Codec, FrameError> {
+    Ok(match number {
+        0 => Codec::Opus,
+        1 => Codec::Vp8,
+        2 => Codec::Vp9,
+        3 => Codec::H264,
+        4 => Codec::Av1,
+        5 => Codec::H265,
+        other => return Err(FrameError::Codec(other)),
+    })
+}
+
 const fn lane_number(lane: Lane) -> u8 {
     match lane {
         Lane::Reliable => 0,
@@ -298,15 +310,7 @@ fn head(reader: &mut Reader<'_>) -> Result<(RoomId, LayerId), FrameError> {
 
 fn media(reader: &mut Reader<'_>, received_at: Instant) -> Result<Frame, FrameError> {
     let flags = reader.u8()?;
-    let codec = match flags >> CODEC_SHIFT {
-        0 => Codec::Opus,
-        1 => Codec::Vp8,
-        2 => Codec::Vp9,
-        3 => Codec::H264,
-        4 => Codec::Av1,
-        5 => Codec::H265,
-        other => return Err(FrameError::Codec(other)),
-    };
+    let codec = read_codec(flags >> CODEC_SHIFT)?;
     let level = reader.u8()?;
     let handle = reader.u32()?;
     let packet = Packet {
@@ -342,7 +346,10 @@ fn shapes(reader: &mut Reader<'_>) -> Result<Frame, FrameError> {
     while shapes.len() < MAX_LAYERS && !reader.is_empty() {
         let size = Size { width: reader.u16()?, height: reader.u16()? };
         let (bitrate, temporal_savings) = (reader.u32()?, [reader.u8()?, reader.u8()?]);
-        shapes.push(LayerShape { size, bitrate, temporal_savings, active: reader.u8()? != 0 });
+        let flags = reader.u8()?;
+        // Plenary 0.5 would misread an alternative as active, but its clusters have none.
+        let alternative = Some(read_codec(flags >> CODEC_SHIFT)?).filter(|codec| !codec.is_audio());
+        shapes.push(LayerShape { size, bitrate, temporal_savings, active: flags & 1 != 0, alternative });
     }
     Ok(Frame::Shapes { room, track, shapes })
 }

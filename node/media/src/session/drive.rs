@@ -23,12 +23,6 @@ const MIN_TIMER_DELAY: Duration = Duration::from_millis(1);
 /// The capacity that the video queue keeps after a keyframe, in packets.
 const QUEUE_CAPACITY: usize = 16;
 
-/// A subscriber of this many videos gets small packets of different publishers every few milliseconds. They are held
-/// briefly and sent together (`adr/0016-held-video.md`).
-const MIN_VIDEOS_TO_HOLD: usize = 8;
-/// More held packets would save little, and a long burst could overflow a short queue on the client's path.
-pub(super) const MAX_HELD_PACKETS: usize = 8;
-
 /// What the next flush of a session has to do.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Dirty {
@@ -135,12 +129,6 @@ impl Session {
             LivenessEvent::Closed(reason) => SessionOutput::Closed(reason),
         }));
         self.poll_timeout()
-    }
-
-    /// Decides whether video is held, from the number of videos that are sent. Held video would be in the way of audio on
-    /// a congested path, and on an overloaded worker.
-    pub(crate) fn set_video_count(&mut self, now: Instant, count: usize, is_overloaded: bool) {
-        self.holds_video = count >= MIN_VIDEOS_TO_HOLD && !is_overloaded && !self.egress.is_congested(now);
     }
 
     fn send_queued(&mut self, now: Instant) {

@@ -101,6 +101,11 @@ impl Egress {
         self.out.estimator.is_congested(now)
     }
 
+    /// Whether the client has reported hardly any loss lately.
+    pub(super) fn is_lossless(&self) -> bool {
+        self.audio.is_unneeded(&self.out.estimator)
+    }
+
     /// The packet loss that copies can repair: none while the path is congested.
     pub(super) fn repairable_loss(&self, now: Instant) -> f64 {
         if self.is_congested(now) { 0.0 } else { self.out.estimator.inherent_loss() }

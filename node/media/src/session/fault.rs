@@ -15,7 +15,7 @@ impl Session {
         if self.broken {
             return Delivery::Dropped;
         }
-        let written = catch_unwind(AssertUnwindSafe(|| self.write(now, index, of, packet)));
+        let written = catch_unwind(AssertUnwindSafe(|| self.bundle_or_write(now, index, of, packet)));
         self.broken = written.is_err();
         written.unwrap_or(Delivery::Sent)
     }

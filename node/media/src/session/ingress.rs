@@ -30,12 +30,14 @@ use loss::LossCounter;
 use red_decoder::RedDecoder;
 use spatial::Splitter;
 
-/// An m-line on which the client publishes a source.
+/// A source that the client publishes.
 #[derive(Debug)]
 pub(crate) struct Publication {
-    pub(crate) mid: Mid,
+    mid: Mid,
     pub(crate) source: Source,
-    /// The layers, in the order in which the client offers them; never empty.
+    /// The m-line and the codec of layer 1, if that is an alternative.
+    pub(crate) alternative: Option<(Mid, Codec)>,
+    /// The layers, in the order in which the client offers them, and then any alternative; never empty.
     layers: Vec<Layer>,
     /// The spatial layers, when the source is published in a single stream.
     spatial: Spatial,
@@ -80,7 +82,7 @@ impl Publication {
         if layers.is_empty() {
             layers.push(Layer::default());
         }
-        Self { mid, source, layers, spatial: Spatial::default() }
+        Self { mid, source, alternative: None, layers, spatial: Spatial::default() }
     }
 
     fn is(&self, line: &PublishLine) -> bool {
@@ -88,11 +90,30 @@ impl Publication {
         self.mid == line.mid && self.source == line.source && rids.eq(line.rids.iter().copied())
     }
 
-    /// The size of each layer, as far as it is known from keyframes.
-    pub(crate) fn sizes(&self) -> Vec<Size> {
+    /// The m-line of a layer.
+    pub(crate) fn mid(&self, layer: usize) -> Mid {
+        self.alternative.filter(|_| layer == 1).map_or(self.mid, |(mid, _)| mid)
+    }
+
+    /// Returns whether the alternative has changed.
+    fn set_alternative(&mut self, alternative: Option<(Mid, Codec)>) -> bool {
+        let has_changed = std::mem::replace(&mut self.alternative, alternative) != alternative;
+        if has_changed {
+            self.layers.truncate(1);
+            self.layers.extend(alternative.map(|_| Layer::default()));
+            self.spatial = Spatial::default();
+        }
+        has_changed
+    }
+
+    /// The size of each layer, as far as it is known from keyframes, and its codec if it is an alternative.
+    pub(crate) fn layers(&self) -> Vec<(Size, Option<Codec>)> {
         match &self.spatial.splitter {
-            Some(splitter) => splitter.sizes().collect(),
-            None => self.layers.iter().map(|layer| layer.size).collect(),
+            Some(splitter) => splitter.sizes().map(|size| (size, None)).collect(),
+            None => {
+                let codecs = [None, self.alternative.map(|(_, codec)| codec), None];
+                self.layers.iter().map(|layer| layer.size).zip(codecs).collect()
+            }
         }
     }
 
@@ -184,20 +205,27 @@ impl Ingress {
         Self { publications: Vec::new(), ended: BTreeMap::new(), clock: CaptureClock::new(now), epoch }
     }
 
-    /// Replaces the publish m-lines. Unchanged m-lines keep their state.
-    pub(crate) fn publish(&mut self, lines: Vec<PublishLine>) {
+    /// Replaces the publish m-lines. Unchanged m-lines keep their state. Returns the sources whose alternative has
+    /// changed.
+    pub(crate) fn publish(&mut self, lines: Vec<PublishLine>, codec_of: impl Fn(Mid) -> Option<Codec>) -> Vec<Source> {
         let mut before = std::mem::take(&mut self.publications);
-        self.publications = lines
-            .into_iter()
-            .map(|line| {
+        let mut alternatives = BTreeMap::new();
+        for line in lines {
+            if self.line(line.source).is_some() {
+                alternatives.extend(codec_of(line.mid).map(|codec| (line.source, (line.mid, codec))));
+            } else {
                 let known = before.iter().position(|old| old.is(&line));
-                known.map_or_else(|| Publication::new(line), |at| before.swap_remove(at))
-            })
-            .collect();
+                self.publications.push(known.map_or_else(|| Publication::new(line), |at| before.swap_remove(at)));
+            }
+        }
         for old in before {
             let last = old.layers.iter().filter(|layer| layer.ssrc.is_some()).map(|layer| layer.last).max();
             self.ended.extend(last.map(|last| (old.source, last)));
         }
+        let publications = self.publications.iter_mut();
+        publications
+            .filter_map(|one| one.set_alternative(alternatives.remove(&one.source)).then_some(one.source))
+            .collect()
     }
 
     pub(crate) fn publications(&self) -> &[Publication] {
@@ -215,16 +243,16 @@ impl Ingress {
         })
     }
 
-    /// The m-line of a source.
+    /// The publication of a source.
     pub(crate) fn line(&mut self, source: Source) -> Option<&mut Publication> {
         self.publications.iter_mut().find(|line| line.source == source)
     }
 
     /// Handles a sender report.
     pub(crate) fn handle_report(&mut self, now: Instant, mid: Mid, rid: Option<Rid>, info: SenderInfo) {
-        let Some(line) = self.publications.iter().find(|line| line.mid == mid) else { return };
-        let Some((number, _)) = (0..).zip(&line.layers).find(|(_, layer)| layer.rid == rid) else { return };
-        self.clock.handle_sender_report(now, (line.source, number), info.time(), info.rtp);
+        let Some((at, layer)) = self.find(mid, |layer| layer.rid == rid) else { return };
+        let Ok(number) = u8::try_from(layer) else { return };
+        self.clock.handle_sender_report(now, (self.publications[at].source, number), info.time(), info.rtp);
     }
 
     /// Converts a received packet into packets of a track: one per layer that it belongs to. For redundant audio (RFC
@@ -236,7 +264,7 @@ impl Ingress {
         outputs: &mut Vec<SessionOutput>,
     ) -> Option<usize> {
         let codec = rtp.format.codec;
-        let known = self.find(|line, layer| layer.ssrc == Some(rtp.ssrc) && line.mid == rtp.mid);
+        let known = self.find(rtp.mid, |layer| layer.ssrc == Some(rtp.ssrc));
         let (at, layer_index) = known.or_else(|| self.assign_ssrc(rtp.ssrc, rtp.sequence, rtp.mid, rtp.rid))?;
         let Publication { source, layers, spatial, .. } = &mut self.publications[at];
         let simulcast = layers.len() > 1;
@@ -299,15 +327,17 @@ impl Ingress {
         Some(present)
     }
 
-    /// Finds the first matching layer. Returns the index of its m-line, and its index there.
-    fn find(&self, fits: impl Fn(&Publication, &Layer) -> bool) -> Option<(usize, usize)> {
-        let mut lines = self.publications.iter().enumerate();
-        lines.find_map(|(at, line)| Some((at, line.layers.iter().position(|layer| fits(line, layer))?)))
+    /// Finds the first matching layer of an m-line. Returns the index of its publication, and its index there.
+    fn find(&self, mid: Mid, fits: impl Fn(&Layer) -> bool) -> Option<(usize, usize)> {
+        self.publications.iter().enumerate().find_map(|(at, line)| {
+            let mut layers = line.layers.iter().enumerate();
+            Some((at, layers.position(|(number, layer)| fits(layer) && line.mid(number) == mid)?))
+        })
     }
 
     /// Assigns a new SSRC to its layer.
     fn assign_ssrc(&mut self, ssrc: u32, sequence: u64, mid: Mid, rid: Option<Rid>) -> Option<(usize, usize)> {
-        let found = self.find(|line, layer| line.mid == mid && layer.rid == rid)?;
+        let found = self.find(mid, |layer| layer.rid == rid)?;
         let publication = &mut self.publications[found.0];
         let layer = &mut publication.layers[found.1];
         if let Some(last) = layer.ssrc.map(|_| layer.last).or_else(|| self.ended.get(&publication.source).copied()) {

@@ -4,6 +4,7 @@ use plenary_codec::packet::Packet;
 use plenary_model::Source;
 
 use super::channels::ChannelEvent;
+use super::hold::Hold;
 use crate::io::{CloseReason, Path, Train};
 
 /// An output of [`Session::flush`](super::Session::flush) and the other methods that drive a session.
@@ -35,7 +36,9 @@ pub(crate) enum Delivery {
     /// The packet was sent.
     Sent,
     /// The packet waits for others, so that they are sent together.
-    Held,
+    Held(Hold),
+    /// The audio frame waits for the next one, so that they share a packet.
+    AwaitsBundle,
     /// The packet was sent, and the slot has switched to its layer.
     Switched,
     /// Not sent: the slot waits for a keyframe.

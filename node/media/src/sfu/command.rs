@@ -40,6 +40,13 @@ impl Sfu {
                 }
                 Ok(())
             }
+            Command::Savings { session, savings } => {
+                let key = self.key(session)?;
+                if let Some(open) = self.sessions.get_mut(key) {
+                    open.savings = savings;
+                }
+                Ok(())
+            }
             Command::Keyframe { session, mid } => {
                 let key = self.key(session)?;
                 let slot = self.sessions.get(key).and_then(|open| Some((open.room, open.slot_named(&mid)?)));

@@ -151,15 +151,7 @@ impl Sfu {
                 }
             } else if self.round.number == MAX_ROUNDS || self.stale.is_empty() && self.effects.dirty.is_empty() {
                 (self.round, self.effects.backlog) = Default::default();
-                // Video that audio has taken along needs no wake-up.
-                while self
-                    .effects
-                    .held
-                    .pop_front_if(|(until, key)| {
-                        self.sessions.get(*key).is_none_or(|session| session.held_until != Some(*until))
-                    })
-                    .is_some()
-                {}
+                self.effects.held.drop_obsolete(&self.sessions);
                 return;
             } else {
                 for room in std::mem::take(&mut self.stale) {

@@ -49,7 +49,7 @@ fn add_subscriber(budgets: &mut Budgets, shapes: &[LayerShape], wanted: u8, bits
         if let Some(budget) = budgets.get_mut(number) {
             budget.add(Budget { subscribers: 1, bits, only_tapped: false });
         }
-        if shapes.get(number).is_none_or(|shape| (1..=bits).contains(&shape.bitrate)) {
+        if shapes.get(number).is_none_or(|shape| (1..=bits).contains(&shape.bitrate) || shape.alternative.is_some()) {
             return;
         }
     }
@@ -74,7 +74,7 @@ fn limits(budgets: Budgets, layers: &[(LayerShape, bool)]) -> [u32; MAX_LAYERS] 
             continue;
         }
         let least = match number {
-            0 => MIN_BASE_BITRATE,
+            _ if number == 0 || shape.alternative.is_some() => MIN_BASE_BITRATE,
             _ if *is_new => MIN_HD_BITRATE.0 * scale,
             _ => MIN_HD_BITRATE.1 * scale,
         };
@@ -117,6 +117,12 @@ impl Shard {
                 continue;
             }
             let mut budgets = here.remove(id).unwrap_or_default();
+            // The subscribers of an alternative don't count for the first layer, so one slow receiver would limit a recording.
+            if track.shapes.iter().any(|shape| shape.alternative.is_some())
+                && track.layer(0).is_some_and(|one| one.tapped)
+            {
+                budgets[0].add(Budget::ANY);
+            }
             let mut pullers: Vec<Peer> = Vec::new();
             for (_, layer) in track.layers_mut() {
                 pullers.extend(layer.downstream.iter().map(|downstream| downstream.peer));
@@ -153,7 +159,7 @@ impl Shard {
     }
 
     /// Tells a local publisher which layers are in use and at which bitrates, if that has changed. The smallest layer
-    /// is always sent, since every subscriber starts with it.
+    /// is always sent, since every subscriber starts with it, unless an alternative takes its place.
     pub(super) fn update_publisher(&mut self, context: &mut ShardContext<'_>, id: TrackId) {
         let Some(track) = self.tracks.get_mut(&id) else { return };
         if track.origin != context.location || !track.live || id.source.kind() == MediaKind::Audio {
@@ -172,8 +178,9 @@ impl Shard {
         let mut sent = Vec::new();
         let mut bitrates = Vec::new();
         if is_simulcast {
+            let needs_first = !track.sends_alternative();
             for (number, layer) in track.layers_mut() {
-                let wanted = number == 0 || layer.is_wanted();
+                let wanted = number == 0 && needs_first || layer.is_wanted();
                 changes |= layer.meter.set_wanted(context.now, wanted);
                 let limited = layer.set_limit(limits[usize::from(number)]);
                 if !layer.meter.is_dormant() {
@@ -182,14 +189,16 @@ impl Shard {
                     bitrates.push(layer.limit);
                 }
             }
-        } else if let Some((number, layer)) = track.layers_mut().last() {
+        } else if let Some((number, layer)) = track.layers_mut().take(layers.len().max(1)).last() {
+            // The stream is dormant if it has had an alternative.
+            changes |= number == 0 && layer.meter.set_wanted(context.now, true);
             // The limit of the largest layer applies to the whole stream.
             changes |= layer.set_limit(limits[usize::from(number)]);
             bitrates.push(layer.limit);
         }
         if changes {
-            let rids = session.rids(id.source, &sent);
-            context.effects.notify(session.id, SessionEvent::Layers { source: id.source, rids, bitrates });
+            let (rids, mids) = session.layer_names(id.source, &sent);
+            context.effects.notify(session.id, SessionEvent::Layers { source: id.source, rids, mids, bitrates });
         }
     }
 }
@@ -228,7 +237,7 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: false }
+        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: false, alternative: None }
     }
 
     const CAMERA: [LayerShape; 3] = [shape(320, 180, 150_000), shape(640, 360, 800_000), shape(1_280, 720, 2_500_000)];

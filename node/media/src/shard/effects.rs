@@ -1,7 +1,7 @@
 //! The effects of handled inputs: outputs, sessions to flush, and counters.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use plenary_model::{RoomId, SessionId};
 
@@ -9,12 +9,10 @@ use crate::io::{Backlog, Output, Peer, SessionEvent};
 use crate::layer::LayerId;
 use crate::limits::bucket::Bucket;
 use crate::relay::Frame;
-use crate::session::{Dirty, Session, SessionKey};
+use crate::session::hold::Hold;
+use crate::session::{Dirty, Session, SessionKey, Sessions};
 use crate::stats::{FrameCounts, Stats};
 use crate::tap::{TapId, TapPacket};
-
-/// How long held video waits for other packets to the same client.
-const HOLD: Duration = Duration::from_millis(10);
 
 /// Collects effects while inputs are handled; `poll_output` drains them.
 #[derive(Debug, Default)]
@@ -22,9 +20,7 @@ pub(crate) struct Effects {
     pub(crate) outputs: VecDeque<Output>,
     /// The sessions that have unsent data, each listed once.
     pub(crate) dirty: VecDeque<SessionKey>,
-    /// The sessions that began to hold video, in the order of their deadlines. A session's own timer would cost more,
-    /// and audio usually takes the video along before the deadline.
-    pub(crate) held: VecDeque<(Instant, SessionKey)>,
+    pub(crate) held: Deadlines,
     pub(crate) backlog: Backlog,
     pub(crate) stats: Stats,
     /// The rate limits for reliable messages to peers, and for messages to clients. Opaque packets have a
@@ -48,13 +44,6 @@ impl Effects {
         }
     }
 
-    /// Like [`Self::mark_sent`], but the flush can wait.
-    pub(crate) fn mark_held(&mut self, now: Instant, key: SessionKey, session: &mut Session) {
-        if session.held_until.is_none() {
-            self.held.push_back((*session.held_until.insert(now + HOLD), key));
-        }
-    }
-
     pub(crate) fn notify(&mut self, session: SessionId, event: SessionEvent) {
         self.outputs.push_back(Output::Session { session, event });
     }
@@ -67,6 +56,37 @@ impl Effects {
     pub(crate) fn relay(&mut self, to: Peer, frame: Frame) {
         count(&mut self.stats.frames_sent, &frame);
         self.outputs.push_back(Output::Relay { to, frame });
+    }
+}
+
+/// The deadlines of held packets, in order for each [`Hold`]. A session's own timer would cost more, and audio usually
+/// takes the packets along before their deadline.
+#[derive(Debug, Default)]
+pub(crate) struct Deadlines([VecDeque<(Instant, SessionKey)>; 2]);
+
+impl Deadlines {
+    /// Adds the deadline of a hold that begins now, and returns it.
+    pub(crate) fn push(&mut self, now: Instant, hold: Hold, key: SessionKey) -> Instant {
+        let until = now + hold.duration();
+        self.0[hold as usize].push_back((until, key));
+        until
+    }
+
+    pub(crate) fn next(&self) -> Option<Instant> {
+        self.0.iter().filter_map(|queue| Some(queue.front()?.0)).min()
+    }
+
+    pub(crate) fn pop_due(&mut self, now: Instant) -> Option<(Instant, SessionKey)> {
+        self.0.iter_mut().find_map(|queue| queue.pop_front_if(|(until, _)| *until <= now))
+    }
+
+    /// Drops the next deadlines for which nothing waits any more, so that they cause no wake-up.
+    pub(crate) fn drop_obsolete(&mut self, sessions: &Sessions) {
+        let is_obsolete =
+            |(until, key): &mut (Instant, SessionKey)| sessions.get(*key).is_none_or(|one| !one.is_held_until(*until));
+        for queue in &mut self.0 {
+            while queue.pop_front_if(is_obsolete).is_some() {}
+        }
     }
 }
 

@@ -10,6 +10,7 @@ use super::{Shard, ShardContext};
 use crate::io::Peer;
 use crate::layer::{LayerId, PublishedLayer};
 use crate::relay::Frame;
+use crate::session::hold::Hold;
 use crate::session::{Delivery, SessionKey};
 
 /// The maximum number of packets of a keyframe that may have overtaken its first packet.
@@ -67,7 +68,7 @@ impl Shard {
         backlog.unfinished_frames = if is_complete { 0 } else { layer.subscribers.len() };
         for (key, index) in &layer.subscribers {
             match deliver(context, of, *key, *index, packet) {
-                Delivery::Sent | Delivery::Held | Delivery::Dropped => {}
+                Delivery::Sent | Delivery::Held(_) | Delivery::AwaitsBundle | Delivery::Dropped => {}
                 Delivery::Unsupported => unsupported.push(*key),
                 Delivery::Switched => switched.push((*key, *index)),
                 Delivery::NeedsKeyframe => needs_keyframe = true,
@@ -151,11 +152,15 @@ fn deliver(
     let Some(session) = context.sessions.get_mut(key) else { return Delivery::Dropped };
     let delivery = session.deliver(context.now, index, of, packet);
     match delivery {
-        Delivery::Sent | Delivery::Held | Delivery::Switched => {
+        Delivery::Sent | Delivery::Held(_) | Delivery::AwaitsBundle | Delivery::Switched => {
             context.effects.stats.packets_forwarded += 1;
             context.effects.stats.payload_forwarded += packet.payload.len() as u64;
-            if delivery == Delivery::Held {
-                context.effects.mark_held(context.now, key, session);
+            if let Delivery::Held(hold) = delivery {
+                if session.held_until.is_none() {
+                    session.held_until = Some(context.effects.held.push(context.now, hold, key));
+                }
+            } else if delivery == Delivery::AwaitsBundle {
+                context.effects.held.push(context.now, Hold::Listener, key);
             } else {
                 context.effects.mark_sent(key, session);
             }

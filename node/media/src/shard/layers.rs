@@ -21,7 +21,7 @@ use super::track::Downstream;
 use super::{Shard, ShardContext};
 use crate::bandwidth::allocation::{Allocation, Subscription, allocate, useful_bitrate};
 use crate::io::{Peer, SessionEvent};
-use crate::layer::{LayerId, LayerSelection, LayerShape};
+use crate::layer::{LayerId, LayerSelection, LayerShape, layers_for};
 use crate::relay::Frame;
 use crate::session::SessionKey;
 
@@ -35,7 +35,8 @@ fn differs(before: &[LayerShape], now: &[LayerShape]) -> bool {
     let same = |(a, b): (&LayerShape, &LayerShape)| {
         let near = a.bitrate.abs_diff(b.bitrate) <= a.bitrate / 20;
         let kind = |shape: &LayerShape| {
-            (shape.size, shape.active, shape.bitrate == 0, shape.temporal_savings.map(|share| share == 0))
+            let has_savings = shape.temporal_savings.map(|share| share == 0);
+            (shape.size, shape.active, shape.alternative, shape.bitrate == 0, has_savings)
         };
         kind(a) == kind(b) && near
     };
@@ -90,17 +91,17 @@ impl Shard {
         for (id, track) in &mut self.tracks {
             if track.origin == context.location && track.live && id.source.kind() == MediaKind::Video {
                 let session = context.sessions.key(id.session).and_then(|key| context.sessions.get_mut(key));
-                let Some(sizes) = session.map(|session| session.layers(id.source)) else { continue };
-                self.pulls_changed |= track.set_layer_count(sizes.len());
+                let Some(published) = session.map(|session| session.layers(id.source)) else { continue };
+                self.pulls_changed |= track.set_layer_count(published.len());
                 let mut shapes: Vec<LayerShape> = Vec::new();
-                for ((_, layer), size) in track.layers_mut().zip(sizes) {
-                    let shape = layer.meter.read(context.now, size, shapes.last().copied());
-                    let shape = layer.effective_shape(shape, shapes.last().copied());
-                    shapes.push(if shapes.is_empty() {
-                        shape
-                    } else {
-                        withhold_above(context.max_video_height, shape)
-                    });
+                for ((_, layer), (size, alternative)) in track.layers_mut().zip(published) {
+                    // An alternative needs a size before its first frame, so that it starts with a limit.
+                    let twin = shapes.last().filter(|_| alternative.is_some() && size == Size::default());
+                    let size = twin.map_or(size, |twin| twin.size);
+                    let below = shapes.last().copied().filter(|_| alternative.is_none());
+                    let shape = LayerShape { alternative, ..layer.meter.read(context.now, size, below) };
+                    let shape = layer.effective_shape(shape, below);
+                    shapes.push(if below.is_none() { shape } else { withhold_above(context.max_video_height, shape) });
                 }
                 if differs(&track.shapes, &shapes) {
                     track.shapes = shapes;
@@ -167,13 +168,13 @@ impl Shard {
     /// Selects a layer for each video track of a session. Adds to `awaited` the layers that need a keyframe.
     pub(super) fn choose_layers(&self, context: &mut ShardContext<'_>, key: SessionKey, awaited: &mut Vec<LayerId>) {
         let Some(session) = context.sessions.get_mut(key) else { return };
-        let mut slot_indices = Vec::new();
+        let mut slot_indices: Vec<(usize, TrackId, u8)> = Vec::new();
         let mut subscriptions = Vec::new();
         let (mut shed, mut is_busy) = (Vec::new(), false);
         for (tile, (id, wanted)) in session.wanted_video.iter().enumerate() {
             let Some(track) = self.tracks.get(id) else { continue };
             let slot = session.table.slot_of(*id).and_then(|slot| session.slot_index(slot.kind, slot.index));
-            let Some(index) = slot.filter(|index| slot_indices.iter().all(|(taken, _)| taken != index)) else {
+            let Some(index) = slot.filter(|index| slot_indices.iter().all(|(taken, ..)| taken != index)) else {
                 continue;
             };
             let [is_reduced, is_shed] = if context.shedding == Level::NONE {
@@ -187,14 +188,18 @@ impl Shard {
                 continue;
             }
             let forwarder = &session.slots[index].forwarder;
-            let current = forwarder.target().filter(|current| current.track == *id);
-            slot_indices.push((index, *id));
+            let is_new = forwarder.current().is_none_or(|shown| shown.track != *id);
+            let (first, shapes) = layers_for(&track.shapes, !is_new, |codec| session.accepts_alternative(codec));
+            let target = forwarder.target().filter(|target| target.track == *id);
+            let current = target.and_then(|target| target.layer.checked_sub(first));
+            slot_indices.push((index, *id, first));
             subscriptions.push(Subscription {
                 wanted: *wanted,
-                shapes: &track.shapes,
+                shapes,
                 current: current
-                    .map(|LayerId { layer, .. }| LayerSelection { layer, max_temporal: forwarder.max_temporal() }),
-                is_new: forwarder.current().is_none_or(|shown| shown.track != *id),
+                    .filter(|layer| usize::from(*layer) < shapes.len().max(1))
+                    .map(|layer| LayerSelection { layer, max_temporal: forwarder.max_temporal() }),
+                is_new,
                 paused: session.was_paused(context.now, *id),
                 is_reduced,
             });
@@ -210,19 +215,27 @@ impl Shard {
         {
             context.effects.mark_dirty(key, session);
         }
-        let budgets = slot_indices.iter().zip(budgets).map(|((_, track), (layer, bits))| (*track, layer, bits));
-        session.budgets = budgets.collect();
-        session.set_video_count(context.now, selections.iter().flatten().count(), context.shedding != Level::NONE);
+        session.budgets.clear();
+        for ((index, track, first), (layer, bits)) in slot_indices.iter().zip(budgets) {
+            session.budgets.push((*track, first + layer, bits));
+            // The first layer is forwarded until the alternative has a keyframe.
+            if *first > 0 && session.slots[*index].forwarder.current() == Some(LayerId { track: *track, layer: 0 }) {
+                session.budgets.push((*track, 0, bits));
+            }
+        }
+        session.choose_hold(context.now, selections.iter().flatten().count(), context.holds);
         let mut paused = Vec::new();
         let reductions = subscriptions.iter().map(|subscription| subscription.is_reduced);
-        for (((index, track), selection), is_reduced) in slot_indices.into_iter().zip(selections).zip(reductions) {
-            let to = selection.map(|LayerSelection { layer, .. }| LayerId { track, layer });
+        let selections = selections.into_iter().zip(reductions);
+        for ((index, track, first), (selection, is_reduced)) in slot_indices.into_iter().zip(selections) {
+            let to = selection.map(|LayerSelection { layer, .. }| LayerId { track, layer: first + layer });
             if to.is_none() {
                 paused.push(track);
             }
             if session.slots[index].forwarder.target() != to {
                 session.switch(context.now, index, to);
-                if congested || is_reduced {
+                // An alternative may never start.
+                if (congested || is_reduced) && first == 0 {
                     session.slots[index].forwarder.pause_current();
                 }
                 awaited.extend(session.slots[index].awaits_keyframe());
@@ -263,7 +276,10 @@ mod tests {
         let selected = |max_height, sizes: [(u16, u16); 3]| {
             let shapes = sizes.map(|(width, height)| {
                 let (size, bitrate) = (Size { width, height }, u32::from(width) * u32::from(height));
-                withhold_above(max_height, LayerShape { size, bitrate, temporal_savings: [0, 0], active: true })
+                withhold_above(
+                    max_height,
+                    LayerShape { size, bitrate, temporal_savings: [0, 0], active: true, alternative: None },
+                )
             });
             let wanted = Size { width: 3_840, height: 2_160 };
             let subscription = Subscription { wanted, shapes: &shapes, ..Default::default() };

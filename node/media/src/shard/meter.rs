@@ -61,6 +61,11 @@ impl LayerMeter {
         self.dormant
     }
 
+    /// Whether the layer is enabled, and has arrived since.
+    pub(super) const fn is_active(&self) -> bool {
+        !self.dormant && !self.activating
+    }
+
     /// Whether the layer's usual bitrate is still unknown.
     pub(super) const fn is_new(&self) -> bool {
         self.dormant || self.activating || self.new > 0
@@ -128,12 +133,12 @@ impl LayerMeter {
             height: height.saturating_mul(2),
         });
         let size = if size == Size::default() || self.is_size_outdated { doubled.unwrap_or_default() } else { size };
-        let active = !self.dormant && !self.activating;
         LayerShape {
             size,
             bitrate: u32::try_from(self.bitrate).unwrap_or(u32::MAX),
             temporal_savings: self.temporal_savings(),
-            active,
+            active: self.is_active(),
+            alternative: None,
         }
     }
 
@@ -181,8 +186,13 @@ mod tests {
     use crate::testing::start;
 
     const LOOK: Duration = Duration::from_millis(250);
-    const BELOW: LayerShape =
-        LayerShape { size: Size { width: 640, height: 360 }, bitrate: 500_000, temporal_savings: [0, 0], active: true };
+    const BELOW: LayerShape = LayerShape {
+        size: Size { width: 640, height: 360 },
+        bitrate: 500_000,
+        temporal_savings: [0, 0],
+        active: true,
+        alternative: None,
+    };
 
     fn read(meter: &mut LayerMeter, now: Instant) -> LayerShape {
         meter.read(now, Size::default(), Some(BELOW))
@@ -230,7 +240,8 @@ mod tests {
                 size: Size { width: 1_280, height: 720 },
                 bitrate: 1_500_000,
                 temporal_savings: [0, 0],
-                active: false
+                active: false,
+                alternative: None,
             }
         );
         for left_alone in [4, 8, 16, 30, 30] {

@@ -10,6 +10,7 @@ use plenary_model::{Source, TrackId};
 use super::caps::reduced_bitrate;
 use super::{Shard, ShardContext};
 use crate::bandwidth::allocation::{Subscription, bitrate_range};
+use crate::layer::layers_for;
 use crate::session::{Session, Sessions};
 
 /// Sending the frames of a track takes about as much CPU time as this many more bits per second.
@@ -84,7 +85,8 @@ impl Shard {
         for session in self.sessions.iter().filter_map(|key| sessions.get(*key)) {
             for (tile, (id, wanted)) in session.wanted_video.iter().enumerate() {
                 let Some(track) = self.tracks.get(id) else { continue };
-                let shapes = track.uncapped_shapes(now);
+                let (_, shapes) =
+                    layers_for(track.uncapped_shapes(now), true, |codec| session.accepts_alternative(codec));
                 let (least, most) = bitrate_range(&Subscription { wanted: *wanted, shapes, ..Default::default() });
                 // Only the worker of a publisher can cap it.
                 let is_local = sessions.key(id.session).is_some();

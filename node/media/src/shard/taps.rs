@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use plenary_codec::packet::Packet;
+use plenary_codec::packet::{Codec, Packet};
 use plenary_model::{MediaKind, ParticipantId, Source, TrackId};
 
 use super::forward::MAX_REORDERED;
 use super::track::{Layer, Track};
 use super::{Shard, ShardContext};
-use crate::layer::{LayerId, PublishedLayer};
+use crate::layer::{LayerId, PublishedLayer, layers_for};
 use crate::tap::{TapId, TapOutcome, TapPacket, TapStream, TapTrack, choose_layer};
 
 /// The streams of a tap. Streams of deselected sources are kept, since they continue when the source is selected again.
@@ -29,10 +29,10 @@ impl Shard {
     /// Replaces the tracks that a tap receives.
     pub(crate) fn select_tapped(&mut self, now: Instant, tap: TapId, tracks: &[TapTrack]) {
         let streams = self.taps.entry(tap).or_default();
-        streams.values_mut().for_each(|stream| stream.max_height = None);
-        for TapTrack { participant, source, max_height } in tracks {
-            let stream = streams.entry((*participant, *source)).or_insert_with(|| TapStream::new(now));
-            stream.max_height = Some(*max_height);
+        streams.values_mut().for_each(|stream| stream.selected = None);
+        for track in tracks {
+            let stream = streams.entry((track.participant, track.source)).or_insert_with(|| TapStream::new(now));
+            stream.selected = Some(*track);
         }
         self.taps_changed = true;
     }
@@ -73,14 +73,16 @@ impl Shard {
         for (key, stream) in self.taps.values_mut().flatten() {
             let track = published.get(key).copied();
             stream.set_live(context.now, track.is_some());
-            let Some(max_height) = stream.max_height.filter(|_| !restricted.contains(&key.0)) else {
+            let Some(selected) = stream.selected.filter(|_| !restricted.contains(&key.0)) else {
                 stream.switch(None);
                 continue;
             };
             // Skip a muted or absent source; its stream continues later.
             let Some(track) = track else { continue };
             let shapes = self.tracks.get(&track).map_or(&[][..], |track| &track.shapes);
-            let layer = LayerId { track, layer: choose_layer(shapes, max_height, stream.shows(track)) };
+            let has_picture = stream.shows(track);
+            let (first, shapes) = layers_for(shapes, has_picture, |codec| codec == Codec::Av1 && selected.accepts_av1);
+            let layer = LayerId { track, layer: first + choose_layer(shapes, selected.max_height, has_picture) };
             if stream.switch(Some(layer)) && track.source.kind() == MediaKind::Video {
                 awaited.push(layer);
             }

@@ -145,12 +145,20 @@ impl Track {
         self.layers.get(usize::from(layer))
     }
 
-    /// Sets the number of layers. New ones are dormant until a packet arrives. Returns whether the number has changed.
+    /// Sets the number of layers. New ones are dormant until a packet arrives. A layer stays while it is in use, so that
+    /// the peers that pull it get the shapes without it. Returns whether the number has changed.
     pub(super) fn set_layer_count(&mut self, layers: usize) -> bool {
-        let layers = layers.clamp(1, MAX_LAYERS);
+        let in_use = self.layers.iter().rposition(Layer::is_wanted).map_or(1, |last| last + 1);
+        let layers = layers.clamp(in_use, MAX_LAYERS);
         let differ = layers != self.layers.len();
         self.layers.resize_with(layers, || Layer { meter: LayerMeter::dormant(), ..Layer::default() });
         differ
+    }
+
+    /// Whether an alternative is in use and arrives, so that a new subscriber can start with it.
+    pub(super) fn sends_alternative(&self) -> bool {
+        let mut layers = self.shapes.iter().zip(&self.layers);
+        layers.any(|(shape, layer)| shape.alternative.is_some() && layer.is_wanted() && layer.meter.is_active())
     }
 
     /// Determines which layers only taps receive.

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use plenary_codec::packet::Packet;
 use plenary_model::TrackId;
 
+use super::TapTrack;
 use crate::forwarder::sequence::{Assignment, SequenceMap};
 use crate::layer::LayerId;
 
@@ -28,8 +29,8 @@ const MAX_LATENESS: Duration = Duration::from_secs(1);
 /// The stream of one source.
 #[derive(Debug)]
 pub(crate) struct TapStream {
-    /// See [`TapTrack::max_height`](super::TapTrack::max_height); `None` while the source is not selected.
-    pub(crate) max_height: Option<u16>,
+    /// `None` while the source is not selected.
+    pub(crate) selected: Option<TapTrack>,
     current: Option<Segment>,
     /// The segment before. Its missing packets already have their numbers, and may arrive after the switch.
     previous: Option<Segment>,
@@ -75,7 +76,7 @@ pub(crate) enum TapOutcome {
 
 impl TapStream {
     pub(crate) const fn new(now: Instant) -> Self {
-        Self { max_height: None, current: None, previous: None, pending: None, next_sequence: 0, live: (true, now) }
+        Self { selected: None, current: None, previous: None, pending: None, next_sequence: 0, live: (true, now) }
     }
 
     /// Sets whether the source is published and not muted.

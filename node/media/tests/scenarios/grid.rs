@@ -16,6 +16,7 @@ const STRIP: Tag = 12;
 fn seminar(audio: bool) -> World {
     let mut world = World::new(89, &[1]);
     world.access = Link::lossy(ms(1), 0).quality;
+    hold_grids(&mut world, true);
     world.slots = (0, 0);
     for tag in 1..=CAMERAS {
         world.join(tag, 0);
@@ -29,6 +30,11 @@ fn seminar(audio: bool) -> World {
     world.run(secs(6));
     [GRID, STRIP].into_iter().for_each(|tag| world.client(tag).received.clear());
     world
+}
+
+fn hold_grids(world: &mut World, holds: bool) {
+    let now = world.now;
+    world.sfu_mut(0).handle_input(now, Input::HoldGrids(holds)).unwrap();
 }
 
 /// How much later than the strip the grid got each packet that both have.
@@ -56,6 +62,16 @@ fn a_grid_gets_video_in_batches_within_ten_milliseconds() {
     let received = &world.client(GRID).received;
     let batches = received.iter().map(|packet| packet.at).collect::<BTreeSet<_>>().len();
     assert!(received.len() >= 4 * batches, "{} packets came in {batches} batches", received.len());
+}
+
+#[test]
+fn a_worker_with_idle_time_holds_no_video() {
+    let mut world = seminar(false);
+    hold_grids(&mut world, false);
+    world.run(ms(300));
+    [GRID, STRIP].into_iter().for_each(|tag| world.client(tag).received.clear());
+    world.run(secs(2));
+    assert_eq!(waits(&mut world, false).into_iter().max(), Some(Duration::ZERO));
 }
 
 #[test]

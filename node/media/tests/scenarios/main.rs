@@ -2,9 +2,13 @@
 //! open sockets or depend on the machine's speed.
 
 #[cfg(test)]
+mod alternatives;
+#[cfg(test)]
 mod audio;
 #[cfg(test)]
 mod breakouts;
+#[cfg(test)]
+mod bundles;
 #[cfg(test)]
 mod call;
 #[cfg(test)]

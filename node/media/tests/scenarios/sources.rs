@@ -25,7 +25,7 @@ fn the_last_sources_reach_subscribers_and_taps_on_another_node() {
     let sources = [Source::Microphone, Source::Camera].map(|source| nth(source, Source::PER_TYPE - 1));
     let mut world = world_with(sources.to_vec());
     let (room, participant) = (world.room(), world.client(1).participant);
-    let tracks = sources.map(|source| TapTrack { participant, source, max_height: 720 }).to_vec();
+    let tracks = sources.map(|source| TapTrack::new(participant, source, 720)).to_vec();
     world.command(1, Command::Tap { tap: TapId::new(1), room, tracks });
     world.run(secs(3));
     for (source, is_audio) in sources.into_iter().zip([true, false]) {

@@ -15,7 +15,7 @@ const TAP: TapId = TapId::new(1);
 /// Subscribes a tap on a worker to the camera and the microphone of a client's participant.
 fn tap(world: &mut World, worker: usize, tag: Tag) {
     let (room, participant) = (world.room(), world.client(tag).participant);
-    let tracks = [Source::Camera, Source::Microphone].map(|source| TapTrack { participant, source, max_height: 720 });
+    let tracks = [Source::Camera, Source::Microphone].map(|source| TapTrack::new(participant, source, 720));
     world.command(worker, Command::Tap { tap: TAP, room, tracks: tracks.to_vec() });
 }
 

@@ -134,7 +134,10 @@ impl Peer {
             |publication: &Publication| OfferedTrack { mid: publication.mid.to_string(), source: publication.name };
         let tracks = self.publications.iter().map(named).collect();
         let slots = self.receivers.iter().map(|receiver| receiver.mid().to_owned()).collect();
-        self.request(RequestKind::Offer, Request::Offer { sdp, tracks, slots });
+        self.request(
+            RequestKind::Offer,
+            Request::Offer { sdp, tracks, slots, alternatives: false, bundled_audio: false },
+        );
     }
 
     fn handle_reply(&mut self, frame: ReplyFrame) {
@@ -200,7 +203,7 @@ impl Peer {
             Push::Roster { reset, changes, .. } => self.handle_roster(reset, changes),
             Push::Slots { slots } => slots.into_iter().for_each(|slot| self.handle_announcement(slot)),
             Push::Paused { pictures } => self.report.paused = pictures,
-            Push::Layers { source, rids, bitrates } => self.send_layers(source, &rids, &bitrates),
+            Push::Layers { source, rids, bitrates, .. } => self.send_layers(source, &rids, &bitrates),
             Push::Busy { busy } => self.report.is_node_busy = busy,
             Push::Pool(pool) => self.grow_pool(pool.size),
             Push::Speakers { speakers } => self.report.speakers = speakers,

@@ -44,6 +44,8 @@ impl Retention {
 pub struct Recording {
     /// The maximum height of recorded camera video, in pixels. Screen shares are recorded at their original size.
     pub camera_height: u16,
+    /// Whether screens are recorded in AV1 if their publishers send that. Many phones can't play it.
+    pub av1_screens: bool,
     /// Whether to create a composite video of each recording. This takes up to half a second of CPU time per
     /// recorded second.
     pub compose: bool,
@@ -61,6 +63,7 @@ impl Default for Recording {
     fn default() -> Self {
         Self {
             camera_height: 720,
+            av1_screens: false,
             compose: true,
             compose_on_demand: false,
             keep_days: 0,

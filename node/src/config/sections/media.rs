@@ -38,6 +38,10 @@ pub struct Media {
     pub loudest: u16,
     /// The largest video that clients may send, as the length of its shorter side in pixels.
     pub max_video_height: u16,
+    /// Whether clients may also share their screens in AV1.
+    pub av1_screens: bool,
+    /// Whether listeners get two audio frames in each packet.
+    pub bundle_audio: bool,
     /// Milliseconds that a relayed track is kept after its last subscriber has left.
     pub linger_ms: u64,
 }
@@ -58,6 +62,8 @@ impl Default for Media {
             bandwidth_mbps: 0,
             loudest: 3,
             max_video_height: 2_160,
+            av1_screens: true,
+            bundle_audio: true,
             linger_ms: 500,
         }
     }

@@ -143,9 +143,7 @@ fn microphones(state: &State, task: Task) -> Vec<TapTrack> {
     let main = state.meeting(task.meeting).map(|meeting| meeting.room);
     let is_here = |room: Option<RoomId>| room.or(main) == Some(task.room);
     let people = state.connected(task.meeting).filter(|one| is_here(one.room));
-    people
-        .map(|one| TapTrack { participant: one.id, source: microphone(one.session.as_ref()), max_height: 0 })
-        .collect()
+    people.map(|one| TapTrack::new(one.id, microphone(one.session.as_ref()), 0)).collect()
 }
 
 /// A participant's first unmuted microphone. Further ones may pick up the same speech, which would appear twice.

@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use super::assign::successor;
 use super::insets::Insets;
 use super::parts::PartSender;
-use super::{Recorder, TICK, Task};
+use super::{Recorder, Settings, TICK, Task};
 use crate::workers::tap::{Tap, TapPacket, TapTrack, Taps};
 
 /// The duration of a part. If the recording node fails, at most one part's worth of media is lost.
@@ -105,7 +105,7 @@ impl Recorder {
                 () = cancelled.cancelled() => break End::Leaving,
                 _ = ticks.tick() => {
                     let state = self.directory.read_local();
-                    match capture.follow(&state, task, self.node, self.settings.height) {
+                    match capture.follow(&state, task, self.node, &self.settings) {
                         Ok(recording) => capture.end_part_if_due(recording, parts),
                         Err(end) => break end,
                     }
@@ -159,7 +159,13 @@ impl Capture {
     }
 
     /// Updates the selected tracks from the directory. Returns the recording, or why this node must stop capturing.
-    fn follow<'s>(&mut self, state: &'s State, task: Task, node: NodeId, height: u16) -> Result<&'s Recording, End> {
+    fn follow<'s>(
+        &mut self,
+        state: &'s State,
+        task: Task,
+        node: NodeId,
+        settings: &Settings,
+    ) -> Result<&'s Recording, End> {
         let recording = task.find(state).ok_or(End::Replaced)?;
         if !recording.status.is_running() {
             return Err(End::Over);
@@ -168,7 +174,8 @@ impl Capture {
         if is_leaving && successor(state, recording, node).is_some() {
             return Err(End::Leaving);
         }
-        self.select(selection(state, recording, height));
+        let tracks = selection(state, recording, settings.height).into_iter();
+        self.select(tracks.map(|track| TapTrack { accepts_av1: settings.accepts_av1, ..track }).collect());
         let stages = screens(state, recording) + usize::from(self.whiteboards.is_shown());
         // What a stage has covered or made small is shown in full again, and can be played only from a keyframe.
         if stages < std::mem::replace(&mut self.stages, stages) {
@@ -276,7 +283,7 @@ fn selection(state: &State, recording: &Recording, height: u16) -> Vec<TapTrack>
         let sources = first.into_iter().chain(published.filter(|source| !source.is_first())).filter(is_wanted);
         // Don't limit the height of screen shares, so that their text stays readable.
         let max_height = |source: Source| if source.first() == Source::Screen { u16::MAX } else { height };
-        sources.map(move |source| TapTrack { participant: one.id, source, max_height: max_height(source) })
+        sources.map(move |source| TapTrack::new(one.id, source, max_height(source)))
     });
     tracks.collect()
 }
@@ -318,7 +325,7 @@ mod tests {
         let mut capture = Capture::new(&taps, room, now(), Duration::ZERO);
         let (participant, source) = (participant(1), Source::Microphone);
         let track = TrackId { session: SessionId::from_uuid(Uuid::from_u128(1)), source };
-        capture.select(vec![TapTrack { participant, source, max_height: 0 }]);
+        capture.select(vec![TapTrack::new(participant, source, 0)]);
         for number in [0, 2] {
             capture.take(&TapPacket { participant, source, track, layer: 0, packet: speech(number, capture.start) });
         }

@@ -216,6 +216,7 @@ impl World {
     pub(crate) fn settings(&self) -> Settings {
         Settings {
             height: 720,
+            accepts_av1: false,
             wait: Duration::from_millis(50),
             spool: self.folder.path().join("spool"),
             spool_bytes: 1 << 20,

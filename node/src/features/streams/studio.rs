@@ -80,11 +80,11 @@ impl Studio {
             let Some(source) = source.filter(is_new) else { continue };
             // The smaller layers of a screen would blur its text.
             let height = u16::try_from(area.height).ok().filter(|_| source.first() != Source::Screen);
-            tracks.push(TapTrack { participant: *participant, source, max_height: height.unwrap_or(u16::MAX) });
+            tracks.push(TapTrack::new(*participant, source, height.unwrap_or(u16::MAX)));
         }
         for person in people {
             let sounds = person.sources.iter().filter(|source| source.kind() == MediaKind::Audio);
-            tracks.extend(sounds.map(|source| TapTrack { participant: person.id, source: *source, max_height: 0 }));
+            tracks.extend(sounds.map(|source| TapTrack::new(person.id, *source, 0)));
         }
         tracks
     }

@@ -106,6 +106,7 @@ pub(super) struct Worker {
     /// Sessions to close because their owner did not read its events in time.
     lagging: Vec<SessionId>,
     stopping: bool,
+    holds_grids: bool,
     busy: Duration,
     /// How long this turn has waited for the rest of a frame.
     paused: Duration,
@@ -163,6 +164,7 @@ impl Worker {
             handshakes: 0,
             lagging: Vec::new(),
             stopping: false,
+            holds_grids: false,
             busy: Duration::ZERO,
             paused: Duration::ZERO,
             busy_with_deferred: Duration::ZERO,
@@ -481,6 +483,7 @@ impl Worker {
             u8::try_from(busy.as_micros() * 100 / elapsed.as_micros().max(1)).map_or(100, |percent| percent.min(100))
         };
         let (all, media) = (percent(self.busy), percent(self.busy.saturating_sub(self.busy_with_deferred)));
+        self.choose_holding(media);
         let stats = self.parts.sfu.stats();
         let gauges = &self.parts.gauges;
         gauges.load_percent.store(all, Ordering::Relaxed);

@@ -144,5 +144,6 @@ fn joined_reply(client: u64, meeting: &str) -> Joined {
         resume: None,
         time: None,
         max_video_height: None,
+        alternatives: false,
     }
 }

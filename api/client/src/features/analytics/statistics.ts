@@ -77,7 +77,9 @@ export class StatisticsReader {
       const [width, height, framesPerSecond] = ['frameWidth', 'frameHeight', 'framesPerSecond'].map((key) =>
         numberIn(entry, key),
       );
-      const known = tracks.get(String(mid));
+      // A screen can have two m-lines.
+      const key = JSON.stringify(track);
+      const known = tracks.get(key);
       const size = {
         ...(width !== undefined && { width }),
         ...(height !== undefined && { height }),
@@ -85,7 +87,7 @@ export class StatisticsReader {
       };
       // If a camera has several layers, report the size of the largest.
       const isLarger = known === undefined || (width ?? 0) > (known.width ?? 0);
-      tracks.set(String(mid), {
+      tracks.set(key, {
         ...track,
         ...(isLarger ? size : known),
         ...(typeof mimeType === 'string' && { codec: mimeType.replace(/^.*\//u, '') }),

@@ -50,6 +50,7 @@ fn every_frame_decodes_to_what_was_encoded() {
         bitrate: 1_700_000,
         temporal_savings: [60, 40],
         active: true,
+        alternative: None,
     };
     let budgets = [Budget::default(), Budget { subscribers: 1, bits: 600_000, only_tapped: false }, Budget::ANY];
     let tapped = Budget { only_tapped: true, ..Budget::default() };
@@ -78,6 +79,18 @@ fn every_frame_decodes_to_what_was_encoded() {
     }
     // Released versions read and write exactly these frames, except for the last three.
     assert_eq!(written, include_str!("frames.txt"), "released frames have changed");
+}
+
+#[test]
+fn a_shape_names_its_alternative_codec() {
+    for active in [false, true] {
+        let shapes =
+            [None, Some(Codec::Av1)].map(|alternative| LayerShape { active, alternative, ..Default::default() });
+        let (frame, mut bytes) =
+            (Frame::Shapes { room: room(), track: track(Source::Screen), shapes: shapes.into() }, Vec::new());
+        encode(&frame, &mut bytes);
+        assert_eq!(decode(&bytes, Instant::now()), Ok(frame));
+    }
 }
 
 #[test]

@@ -78,6 +78,11 @@ impl AudioProtection {
         self.mode
     }
 
+    /// Whether protection is off, and the recent loss would also end it.
+    pub(super) fn is_unneeded(&self, estimator: &Estimator) -> bool {
+        self.mode == RedMode::Off && estimator.lost() < LOSS_THRESHOLDS.0
+    }
+
     /// The number of copies of each frame.
     pub(super) const fn copies(&self) -> u8 {
         self.mode.redundancy().copies

@@ -6,7 +6,7 @@
 use plenary_codec::packet::Codec;
 use str0m::Rtc;
 use str0m::format::{Codec as Format, CodecConfig, FormatParams, PayloadParams};
-use str0m::media::Frequency;
+use str0m::media::{Frequency, Mid};
 
 /// The H.264 profile and level: constrained baseline, level 3.1 (RFC 7742 §6.2).
 const H264_PROFILE: u32 = 0x42_e01f;
@@ -44,6 +44,12 @@ pub(crate) fn negotiated(rtc: &Rtc) -> Vec<PayloadFormat> {
         codec(params).map(|codec| PayloadFormat { codec, pt: *params.pt(), rtx, red })
     };
     rtc.codec_config().iter().filter_map(known).collect()
+}
+
+/// The codec that the client prefers on an m-line.
+pub(crate) fn preferred(rtc: &Rtc, mid: Mid) -> Option<Codec> {
+    let mut offered = rtc.media(mid)?.remote_pts().iter();
+    offered.find_map(|pt| codec(rtc.codec_config().find(|params| params.pt() == *pt)?))
 }
 
 #[expect(clippy::wildcard_enum_match_arm, reason = "str0m may add codecs; those not listed are not enabled")]

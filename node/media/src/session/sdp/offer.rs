@@ -50,7 +50,7 @@ pub(crate) struct CheckedOffer {
     pub(crate) form: normal_form::Offer,
 }
 
-/// An m-line on which the client publishes a source.
+/// An m-line on which the client publishes a source. A second one for the same source is its alternative.
 #[derive(Debug)]
 pub(crate) struct PublishLine {
     pub(crate) mid: Mid,
@@ -153,8 +153,15 @@ fn check_tracks(lines: &[MediaLine], tracks: &[(String, Source)]) -> Result<Vec<
         if line.direction == Direction::Receive {
             return Err(wrong("the m-line is recvonly; offer it sendonly"));
         }
-        if checked.iter().any(|known| known.mid == Mid::from(mid.as_str()) || known.source == *source) {
+        let same_source: Vec<&PublishLine> = checked.iter().filter(|known| known.source == *source).collect();
+        let is_alternative = same_source.len() == 1 && source.first() == Source::Screen;
+        if checked.iter().any(|known| known.mid == Mid::from(mid.as_str()))
+            || !same_source.is_empty() && !is_alternative
+        {
             return Err(wrong("the mid or its source is named twice"));
+        }
+        if is_alternative && !(line.rids.is_empty() && same_source[0].rids.is_empty()) {
+            return Err(wrong("a screen with an alternative has no simulcast; offer both m-lines without `a=rid`"));
         }
         if line.rids.len() > MAX_LAYERS {
             return Err(wrong("it has more than three layers; offer three `a=rid` at most"));

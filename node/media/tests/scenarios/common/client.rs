@@ -17,10 +17,12 @@ use str0m::net::{DatagramRecv, Protocol, Receive, Transmit};
 use str0m::rtp::{ExtensionValues, RtpPacket, RtpWrite};
 use str0m::{Candidate, Event, Input, Output, Rtc, RtcConfig};
 
+mod alternative;
 mod channels;
 mod encoder;
 mod red;
 
+use alternative::{AV1, Alternative};
 pub(crate) use channels::ReceivedMessage;
 use encoder::Encoder;
 use red::Red;
@@ -39,11 +41,20 @@ pub(crate) struct Received {
     pub(crate) at: Instant,
     pub(crate) mid: Mid,
     pub(crate) audio: bool,
+    pub(crate) is_av1: bool,
     pub(crate) sequence: u64,
     pub(crate) timestamp: u64,
     pub(crate) from: Tag,
     /// The number of the packet at its publisher.
     pub(crate) number: u32,
+}
+
+/// How a client differs from a plain browser.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Traits {
+    pub(crate) encodes: bool,
+    pub(crate) uses_red: bool,
+    pub(crate) has_av1: bool,
 }
 
 #[derive(Debug)]
@@ -91,6 +102,7 @@ pub(crate) struct Client {
     pub(crate) nacks_audio: bool,
     /// The sources of the client's audio and video, followed by some that only the directory lists.
     pub(crate) sources: Vec<Source>,
+    pub(crate) alternative: Option<Alternative>,
     red: Option<Red>,
     channels: Vec<(ChannelId, Lane)>,
     microphone: Mid,
@@ -108,14 +120,14 @@ impl Client {
         worker: usize,
         address: SocketAddr,
         ids: (SessionId, ParticipantId),
-        encodes: bool,
-        uses_red: bool,
+        Traits { encodes, uses_red, has_av1 }: Traits,
     ) -> Self {
         let mut rtc = RtcConfig::new()
             .set_crypto_provider(Arc::new(str0m::crypto::from_feature_flags()))
             .clear_codecs()
             .enable_opus(true, uses_red)
             .enable_vp8(true)
+            .enable_av1(has_av1)
             .set_rtp_mode(true)
             .enable_raw_packets(encodes)
             .build(now);
@@ -144,6 +156,7 @@ impl Client {
             encoder: encodes.then(Encoder::default),
             nacks_audio: false,
             sources: vec![Source::Microphone, Source::Camera],
+            alternative: None,
             red: uses_red.then(Red::default),
             channels: Vec::new(),
             microphone: Mid::new(),
@@ -169,15 +182,21 @@ impl Client {
                 self.slots.push(api.add_media(kind, Direction::RecvOnly, None, None, None));
             }
         }
+        if let Some(alternative) = &mut self.alternative {
+            alternative.add_line(&mut api);
+        }
         let (offer, pending) = api.apply().unwrap();
         self.pending = Some(pending);
         self.offers += 1;
         let sdp = offer.to_sdp_string();
+        let sdp = self.alternative.as_ref().map_or_else(|| sdp.clone(), |alternative| alternative.restrict(&sdp));
         if self.encoder.is_some() { Encoder::offer(&sdp) } else { sdp }
     }
 
     pub(crate) fn tracks(&self) -> Vec<(String, Source)> {
-        vec![(self.microphone.to_string(), self.sources[0]), (self.camera.to_string(), self.sources[1])]
+        let mids =
+            [self.microphone, self.camera].into_iter().chain(self.alternative.iter().filter_map(Alternative::offered));
+        mids.zip([0, 1, 1]).map(|(mid, source)| (mid.to_string(), self.sources[source])).collect()
     }
 
     pub(crate) fn slot_names(&self) -> Vec<String> {
@@ -191,6 +210,9 @@ impl Client {
                 let answer = SdpAnswer::from_sdp_string(sdp).unwrap();
                 self.rtc.sdp_api().accept_answer(pending, answer).unwrap();
             }
+        }
+        if let (SessionEvent::Layers { mids, .. }, Some(alternative)) = (&event, &mut self.alternative) {
+            alternative.handle_layers(self.camera, mids);
         }
         self.events.push((now, event));
     }
@@ -282,6 +304,9 @@ impl Client {
         match event {
             Event::Connected => self.connected = true,
             Event::RtpPacket(packet) => self.receive(now, &packet),
+            Event::KeyframeRequest(request) if request.mid != self.camera && self.alternative.is_some() => {
+                self.alternative.as_mut().unwrap().needs_keyframe = true;
+            }
             Event::KeyframeRequest(_) => {
                 self.keyframe_requests += 1;
                 if let Some(publisher) = self.publisher.as_mut().filter(|_| self.encoder.is_none()) {
@@ -318,10 +343,18 @@ impl Client {
             Some(red) => red.unpack(packet),
             None => vec![(packet.time.numer(), &*packet.payload)],
         };
+        // RFC 6716 §3.2.4. Each frame keeps the byte before it in place of a header.
+        let frames = frames.into_iter().flat_map(|(timestamp, payload)| match *payload {
+            [0xfa, length, ..] if audio => {
+                vec![(timestamp, &payload[1..]), (timestamp + 960, &payload[1 + usize::from(length)..])]
+            }
+            _ => vec![(timestamp, payload)],
+        });
+        let is_av1 = *packet.header.payload_type == AV1;
         for (timestamp, payload) in frames {
             let number = payload[tag_at + 1..tag_at + 5].try_into().map(u32::from_be_bytes).unwrap();
             let (sequence, from) = (*packet.seq_no, payload[tag_at]);
-            self.received.push(Received { at: now, mid, audio, sequence, timestamp, from, number });
+            self.received.push(Received { at: now, mid, audio, is_av1, sequence, timestamp, from, number });
         }
     }
 
@@ -372,11 +405,15 @@ impl Client {
     }
 
     fn write_video(&mut self, now: Instant, publisher: &mut Publisher) {
+        let time = u32::try_from(publisher.frame * 3_000 % (1 << 32)).unwrap();
+        if !self.write_alternative(now, time, &mut publisher.number) {
+            publisher.frame += 1;
+            return;
+        }
         // A publishing application sends a keyframe every two seconds, whatever is requested.
         let keyframe =
             std::mem::take(&mut publisher.keyframe) || self.encoder.is_some() && publisher.frame.is_multiple_of(60);
         self.keyframes_sent += usize::from(keyframe);
-        let time = u32::try_from(publisher.frame * 3_000 % (1 << 32)).unwrap();
         let [high, low] = u16::try_from(publisher.frame % 0x8000).unwrap().to_be_bytes();
         for packet in 0..VIDEO_PACKETS {
             let start = if packet == 0 { 0x90 } else { 0x80 };

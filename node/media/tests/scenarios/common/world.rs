@@ -70,6 +70,8 @@ pub(crate) struct World {
     pub(crate) encodes: bool,
     /// Whether new clients support redundant audio (RFC 2198).
     pub(crate) uses_red: bool,
+    /// Whether new clients support AV1.
+    pub(crate) has_av1: bool,
     /// The [`Client::sources`] of new clients.
     pub(crate) sources: Vec<Source>,
     /// The data channels that new clients open.
@@ -151,6 +153,7 @@ impl World {
             view_only: false,
             encodes: false,
             uses_red: false,
+            has_av1: false,
             sources: vec![Source::Microphone, Source::Camera],
             lanes: Vec::new(),
             link_media_bytes: 0,

@@ -9,6 +9,9 @@ use super::Worker;
 use crate::socket_drops;
 use crate::workers::driver::governor::{DROP_INTERVAL, Drops, Turn, Utilisation};
 
+/// The stop and start thresholds for holding a grid's video, in percent of utilisation. The gap exceeds what holding saves.
+const HOLD_THRESHOLDS: (u32, u32) = (18, 25);
+
 /// The totals of the datagrams that a worker has received, and that were dropped before.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Intake {
@@ -44,6 +47,13 @@ impl Worker {
         if let Some(input) = governor.handle_turn(turn, sheds, used) {
             self.scale_video(input);
         }
+    }
+
+    /// Trades delay for CPU time only where that is scarce. `own` is the worker's utilisation by media in percent.
+    pub(super) fn choose_holding(&mut self, own: u8) {
+        let used = self.parts.gauges.shared_use[0].load(Ordering::Relaxed).max(own.into());
+        self.holds_grids = used >= if self.holds_grids { HOLD_THRESHOLDS.0 } else { HOLD_THRESHOLDS.1 };
+        self.handle_input(Input::HoldGrids(self.holds_grids));
     }
 
     /// Reads the kernel's counts of dropped datagrams, if that is due.

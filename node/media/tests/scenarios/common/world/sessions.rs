@@ -2,11 +2,11 @@
 
 use plenary_media::io::{Command, Interest};
 use plenary_media::message::Lane;
-use plenary_model::{ControlRequest, MediaKind, ParticipantId, RoomId, SessionId, SessionOptions};
+use plenary_model::{ControlRequest, MediaKind, ParticipantId, RoomId, Savings, SessionId, SessionOptions};
 use uuid::Uuid;
 
 use super::{World, address};
-use crate::common::client::{Client, Tag};
+use crate::common::client::{Client, Tag, Traits};
 use crate::common::secs;
 
 impl World {
@@ -74,7 +74,7 @@ impl World {
     pub(crate) fn enter_controlled(&mut self, tag: Tag, worker: usize, options: SessionOptions) {
         let session = SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag)));
         let participant = ParticipantId::from_uuid(Uuid::from_u128(0x200 + u128::from(tag)));
-        self.clients.push(Client::new(self.now, tag, worker, address(tag), (session, participant), false, false));
+        self.clients.push(Client::new(self.now, tag, worker, address(tag), (session, participant), Traits::default()));
         self.unpublished.push(tag);
         self.command(worker, Command::OpenSession { session, participant, room: self.room, view_only: true });
         self.control(tag, ControlRequest::Configure(options));
@@ -112,7 +112,8 @@ impl World {
         command: impl FnOnce(SessionId, ParticipantId, RoomId, bool) -> Command,
     ) {
         let ids = (SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag))), participant);
-        let mut client = Client::new(self.now, tag, worker, address(tag), ids, self.encodes, self.uses_red);
+        let traits = Traits { encodes: self.encodes, uses_red: self.uses_red, has_av1: self.has_av1 };
+        let mut client = Client::new(self.now, tag, worker, address(tag), ids, traits);
         client.lanes.clone_from(&self.lanes);
         client.sources.clone_from(&self.sources);
         let sdp = client.offer(self.slots.0, self.slots.1);
@@ -152,6 +153,11 @@ impl World {
     pub(crate) fn interest(&mut self, tag: Tag, interest: Interest) {
         let (worker, session) = (self.client(tag).worker, self.client(tag).session);
         self.command(worker, Command::Interest { session, interest });
+    }
+
+    pub(crate) fn set_savings(&mut self, tag: Tag, savings: Savings) {
+        let (worker, session) = (self.client(tag).worker, self.client(tag).session);
+        self.command(worker, Command::Savings { session, savings });
     }
 
     /// Sends another offer of a client, with additional video slots.
