@@ -66,6 +66,9 @@ def isolated_network() -> Iterator[None]:
                 "ethtool -K lan0 tx-udp-segmentation off",
             ]:
                 output(*side, *command.split())
+        # A veth pair runs the receiver's network stack on the sender's core, unless its packets are steered (RPS).
+        mask = 1 << sorted(os.sched_getaffinity(0))[1]
+        output(*AMONG_CLIENTS, "sh", "-c", f"echo {mask:x} | tee /sys/class/net/lan0/queues/rx-*/rps_cpus")
         yield
     finally:
         output("ip", "netns", "delete", CLIENT_NAMESPACE)

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from statistics import median
 from typing import NamedTuple
 
-from rows import COST_WORKLOADS, LIVEKIT, PLENARY, SERVERS, Comparison, why_void
+from rows import COST_WORKLOADS, HIGH_WORKLOADS, LIVEKIT, PLENARY, SERVERS, Comparison, why_void
 
 MEDIAN, P99 = 0, 1
 
@@ -24,15 +24,15 @@ class Figure(NamedTuple):
     decimals: int = 1
 
 
-CPU_GOALS = dict.fromkeys(COST_WORKLOADS, Goal("0.4 of theirs", lambda theirs: 0.4 * theirs))
+CPU_GOALS = dict.fromkeys(COST_WORKLOADS + HIGH_WORKLOADS, Goal("0.4 of theirs", lambda theirs: 0.4 * theirs))
 MEMORY_GOALS = {"seminar": Goal("976", lambda _: 976)}
-AUDIO_GOALS = {"seminar": Goal("theirs", lambda theirs: theirs)}
+DELAY_GOALS = dict.fromkeys(COST_WORKLOADS, Goal("theirs + 1", lambda theirs: theirs + 1))
 CONNECT_GOALS = {"join": Goal("theirs + 30", lambda theirs: theirs + 30)}
 FIGURES = [
-    Figure("CPU time per packet, µs", "us", None, COST_WORKLOADS, CPU_GOALS),
+    Figure("CPU time per packet, µs", "us", None, list(CPU_GOALS), CPU_GOALS),
     Figure("memory per participant, KiB", "KiB", None, COST_WORKLOADS, MEMORY_GOALS, decimals=0),
-    Figure("audio delay, p99, ms", "audio_ms", P99, ["rooms", "voices", "seminar"], AUDIO_GOALS),
-    Figure("video delay, p99, ms", "video_ms", P99, ["camera", "rooms", "seminar"], {}),
+    Figure("audio delay, p99, ms", "audio_ms", P99, ["rooms", "voices", "seminar"], DELAY_GOALS),
+    Figure("video delay, p99, ms", "video_ms", P99, ["camera", "rooms", "seminar"], DELAY_GOALS),
     Figure("time to connect, ms", "join_ms", MEDIAN, ["join"], CONNECT_GOALS, decimals=0),
     Figure("time to the first video, ms", "first_ms", MEDIAN, ["join"], {}, decimals=0),
 ]

@@ -28,6 +28,11 @@ WORKLOADS = {
 }
 # `join` has too little media to measure its cost.
 COST_WORKLOADS = ["camera", "rooms", "voices", "seminar"]
+# This many times the rooms of each are about as much as the clients' core can receive.
+HIGH_LOAD = 4
+HIGH_WORKLOADS = [f"{name}-high" for name in COST_WORKLOADS]
+for high, (title, flags) in zip(HIGH_WORKLOADS, map(WORKLOADS.__getitem__, COST_WORKLOADS), strict=True):
+    WORKLOADS[high] = Workload(f"{title}, {HIGH_LOAD} times", flags | {"rooms": HIGH_LOAD * flags.get("rooms", 1)})
 
 
 def read_rows(file: Path) -> list[Row]:

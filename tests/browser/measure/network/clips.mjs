@@ -34,16 +34,22 @@ function createSpeech(file) {
   ffmpeg(['-i', '-', '-af', filter, '-ar', '48000', file], execFileSync('espeak-ng', ['--stdout', TEXT]));
 }
 
-/** Returns Chromium's flags for the clips, which stay in the folder until this file changes. */
-export function clipFlags(folder) {
+/** Returns the files of the video and the audio, which stay in the folder until this file changes. */
+export function clipFiles(folder) {
   const version = createHash('sha256').update(readFileSync(new URL(import.meta.url))).digest('hex').slice(0, 8);
   mkdirSync(folder, { recursive: true });
-  return [['video', 'y4m', createVideo], ['audio', 'wav', createSpeech]].map(([kind, extension, create]) => {
+  return [['y4m', createVideo], ['wav', createSpeech]].map(([extension, create]) => {
     const [file, partial] = [version, 'partial'].map((name) => join(folder, `network-${name}.${extension}`));
     if (!existsSync(file)) {
       create(partial);
       renameSync(partial, file);
     }
-    return `--use-file-for-fake-${kind}-capture=${file}`;
+    return file;
   });
+}
+
+/** Returns Chromium's flags for the clips. */
+export function clipFlags(folder) {
+  const [video, audio] = clipFiles(folder);
+  return [`--use-file-for-fake-video-capture=${video}`, `--use-file-for-fake-audio-capture=${audio}`];
 }

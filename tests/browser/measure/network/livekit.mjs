@@ -11,7 +11,7 @@ import { until } from '../../lib/browser.mjs';
 import { PICTURE } from './clips.mjs';
 
 /** For `require`, the package has a script that defines `window.LivekitClient`. */
-const SDK = createRequire(import.meta.url).resolve('livekit-client');
+export const SDK = createRequire(import.meta.url).resolve('livekit-client');
 const [HTTP_PORT, MEDIA_PORT, STUN_PORT] = [4500, 4520, 3478];
 
 export function liveKitVersion(file) {
@@ -20,7 +20,7 @@ export function liveKitVersion(file) {
   return version;
 }
 
-/** Starts the server on a host. Returns its `url`, and `token(identity)`, which signs an access token. */
+/** Starts the server on a host. Returns its `url` and `pid`, and `token(identity, room)`, which signs an access token. */
 export async function startLiveKit(file, { address, there: [command, ...words] }, cleanups) {
   const [key, secret] = ['bench', randomBytes(32).toString('hex')];
   // Without a STUN server in its configuration, it sends clients to public ones.
@@ -34,12 +34,12 @@ export async function startLiveKit(file, { address, there: [command, ...words] }
     assert.ok((child.exitCode ?? child.signalCode) === null, `LiveKit's server has ended: ${log.trim().split('\n').at(-1)}`);
     return fetch(`http://${address}:${HTTP_PORT}`).then(({ ok }) => ok, () => false);
   });
-  const token = (identity) => {
+  const token = (identity, room = 'weekly') => {
     const access = new AccessToken(key, secret, { identity });
-    access.addGrant({ room: 'weekly', roomJoin: true });
+    access.addGrant({ room, roomJoin: true });
     return access.toJwt();
   };
-  return { url: `ws://${address}:${HTTP_PORT}`, token };
+  return { url: `ws://${address}:${HTTP_PORT}`, pid: child.pid, token };
 }
 
 /** The SDK has its defaults, except for the camera's size and the video limit of the direct call. */
