@@ -14,6 +14,7 @@
 use std::time::{Duration, Instant};
 
 use plenary_codec::packet::Packet;
+use plenary_codec::size::Size;
 use plenary_model::{MediaKind, TrackId};
 
 use super::shedding::Level;

@@ -12,8 +12,8 @@ use crate::common::{Link, Tag, World, ms, secs};
 const TEACHER: Tag = 1;
 const STUDENT: Tag = 2;
 const GUEST: Tag = 3;
-/// The capacity of a narrow downlink, in bit/s.
-const SLOW: u32 = 200_000;
+/// The capacity of a downlink that just fits the VP8, in bit/s.
+const SLOW: u32 = 750_000;
 const ONLY_VP8: [bool; 2] = [true, false];
 const ONLY_AV1: [bool; 2] = [false, true];
 /// The workers of each node, and those of the student and the guest. The teacher has the first.

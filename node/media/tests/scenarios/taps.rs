@@ -29,7 +29,7 @@ fn tapped(world: &World, source: Source) -> Vec<(Instant, &TapPacket)> {
 
 /// The number that the client has written into a packet.
 fn number(packet: &Packet) -> u32 {
-    let at = if packet.codec.is_audio() { 2 } else { 8 };
+    let at = if packet.codec.is_audio() { 2 } else { 17 };
     packet.payload[at..at + 4].try_into().map(u32::from_be_bytes).unwrap()
 }
 

@@ -335,7 +335,7 @@ impl Client {
         }
         let mid = self.rtc.direct_api().stream_rx(&packet.header.ssrc).unwrap().mid();
         let audio = self.rtc.media(mid).unwrap().kind() == MediaKind::Audio;
-        let tag_at = if audio { 1 } else { 7 };
+        let tag_at = if audio { 1 } else { 16 };
         if audio && self.nacks_audio {
             self.rtc.direct_api().stream_rx(&packet.header.ssrc).unwrap().suppress_nack(false);
         }
@@ -417,7 +417,14 @@ impl Client {
         let [high, low] = u16::try_from(publisher.frame % 0x8000).unwrap().to_be_bytes();
         for packet in 0..VIDEO_PACKETS {
             let start = if packet == 0 { 0x90 } else { 0x80 };
-            let mut payload = vec![start, 0xe0, 0x80 | high, low, low, 0x20, u8::from(!keyframe), self.tag];
+            let mut payload = vec![start, 0xe0, 0x80 | high, low, low, 0x20, u8::from(!keyframe), 0, 0];
+            // RFC 6386 §9.1. Only video with a known size gets a bitrate limit.
+            payload.extend(if self.alternative.is_some() {
+                [0x9d, 0x01, 0x2a, 0x00, 0x05, 0xd0, 0x02]
+            } else {
+                [0; 7]
+            });
+            payload.push(self.tag);
             payload.extend(publisher.number.to_be_bytes());
             payload.resize(VIDEO_PAYLOAD, 0);
             publisher.number += 1;

@@ -72,7 +72,7 @@ impl Client {
         if let Some(mid) = alternative.mid.filter(|_| sends_av1 && !alternative.is_broken) {
             // One OBU. A keyframe starts a coded video sequence with a sequence header.
             let start = if std::mem::take(&mut alternative.needs_keyframe) { [0x18, 0x08] } else { [0x10, 0x30] };
-            let mut payload = [&start[..], &[0; 5], &[self.tag], &number.to_be_bytes()].concat();
+            let mut payload = [&start[..], &[0; 14], &[self.tag], &number.to_be_bytes()].concat();
             payload.resize(PAYLOAD, 0);
             let write = RtpWrite::new(AV1.into(), alternative.sequence.into(), time, now, payload);
             (*number, alternative.sequence) = (*number + 1, alternative.sequence + 1);
