@@ -2,6 +2,7 @@
 
 pub(crate) mod cpu;
 pub(crate) mod drain;
+mod join_cost;
 pub(crate) mod load;
 mod shedder;
 mod usage;

@@ -26,16 +26,19 @@ pub(crate) struct CpuUsage {
 }
 
 impl CpuUsage {
-    /// CPU usage since the last call, in percent of the limit; 0 if there is no limit.
-    pub(crate) fn used_percent(&mut self, now: Instant) -> u8 {
-        let time = clock_gettime(ClockId::ProcessCPUTime);
-        let used = Duration::try_from(time).unwrap_or_default();
-        let Some((before, since)) = self.last.replace((used, now)) else { return 0 };
-        let Some((cores, _)) = limit() else { return 0 };
-        let available = now.saturating_duration_since(since).mul_f64(cores);
-        let percent = used.saturating_sub(before).as_nanos() * 100 / available.as_nanos().max(1);
-        u8::try_from(percent).map_or(100, |percent| percent.min(100))
+    /// The cores that this process has used since the last call; `None` at the first.
+    pub(crate) fn cores(&mut self, now: Instant) -> Option<f64> {
+        let used = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
+        let (before, since) = self.last.replace((used, now))?;
+        Some(used.saturating_sub(before).div_duration_f64(now.saturating_duration_since(since)))
     }
+}
+
+/// These amounts of cores in percent of the limit, up to 100; 0 if there is no limit.
+#[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "from 0 to 100")]
+pub(super) fn percent_of_limit<const N: usize>(amounts: [f64; N]) -> [u8; N] {
+    let limit = limit().map_or(f64::INFINITY, |(cores, _)| cores);
+    amounts.map(|cores| (100.0 * cores / limit).clamp(0.0, 100.0) as u8)
 }
 
 /// Whether a CPU limit applies. If so, any busy process in the cgroup can delay media.

@@ -83,7 +83,7 @@ impl LoadExchange {
             }
             measured_at = Some(Instant::now());
             let state = self.directory.read_local();
-            let load = self.measure(&state, usage.measure(self));
+            let load = self.measure(&state, usage.measure(self, &state));
             let is_full = load.used >= self.loads.limits().hard;
             if is_full != was_full {
                 let load_percent = load.percent();

@@ -20,12 +20,12 @@ const PERCENT: u32 = Load::FULL / 100;
 pub(crate) struct Usage {
     /// Of the process's CPU limit.
     pub(crate) cpu: u8,
+    /// The same without the CPU time of joins.
+    pub(crate) cpu_of_calls: u8,
     /// Of the threads that serve clients.
     pub(crate) signalling: u8,
     /// Of `media.bandwidth_mbps`.
     pub(crate) bandwidth: u32,
-    /// Whether joins are queueing.
-    pub(crate) has_rush: bool,
 }
 
 /// Measures the load.
@@ -58,9 +58,7 @@ impl LoadMeter {
         let busiest = workers.iter().copied().max().unwrap_or(0);
         let count = u32::try_from(workers.len()).unwrap_or(u32::MAX).max(1);
         let average = workers.iter().copied().map(u32::from).sum::<u32>() * PERCENT / count;
-        // Queued joins use whatever CPU time is left, which says nothing about the cost of calls.
-        let of_calls = if usage.has_rush { 0 } else { usage.cpu };
-        let busy = average.max(usage.bandwidth.max(of_calls.into()).min(100) * PERCENT);
+        let busy = average.max(usage.bandwidth.max(usage.cpu_of_calls.into()).min(100) * PERCENT);
         let strain = u32::from(busiest.max(usage.signalling).max(usage.cpu)) * PERCENT;
         // Count only the sessions that were open for the whole second.
         let measured = self.measurements.back().map_or(0, |last| last.sessions.min(sessions));
@@ -130,12 +128,19 @@ mod tests {
     fn one_busy_worker_does_not_fill_a_node_whose_others_have_time() {
         let load = |busy: [u8; 4], cpu| {
             let mut meter = new_meter();
-            (0..3).for_each(|_| meter.record(&busy, Usage { cpu, ..Usage::default() }, 0));
+            (0..3).for_each(|_| meter.record(&busy, Usage { cpu, cpu_of_calls: cpu, ..Usage::default() }, 0));
             percent(meter.load(0, 0, 8_000))
         };
         assert_eq!(load([100, 20, 20, 20], 40), 89);
         assert_eq!(load([100, 90, 90, 80], 90), 90);
         assert_eq!(load([10, 10, 10, 10], 95), 95, "a limit for the whole process is reached");
+    }
+
+    #[test]
+    fn joins_make_other_nodes_preferable_but_do_not_fill_a_node() {
+        let mut meter = new_meter();
+        (0..3).for_each(|_| meter.record(&[5], Usage { cpu: 100, cpu_of_calls: 40, ..Usage::default() }, 0));
+        assert_eq!(percent(meter.load(0, 0, 4_000)), 89);
     }
 
     #[test]

@@ -15,6 +15,7 @@ use plenary_directory::model::SessionId;
 use plenary_media::Sfu;
 use plenary_media::io::{Command, Input, Output, Path, Peer, SessionEvent, Train, Transport};
 use plenary_media::relay::{Frame, Reliability, wire};
+use rustix::time::{ClockId, clock_gettime};
 use tokio::sync::mpsc;
 
 use self::overload::Intake;
@@ -56,6 +57,8 @@ pub struct WorkerGauges {
     /// Like `load_percent`, but without offers and handshakes. They yield to media, so they can't overload a worker.
     /// It is 100 while the worker holds back video.
     pub media_percent: AtomicU8,
+    /// The CPU time per second, without offers and handshakes. The durations of turns include waits for a CPU.
+    pub(crate) media_cpu_micros: AtomicU32,
     /// The total duration of all turns in microseconds.
     pub busy_micros: AtomicU64,
     /// What the worker sends to clients.
@@ -112,6 +115,8 @@ pub(super) struct Worker {
     paused: Duration,
     /// The part of `busy` that was spent on deferred tasks.
     busy_with_deferred: Duration,
+    /// The thread's CPU time at `gauged_at`, plus that of the deferred tasks since.
+    counted_cpu: Duration,
     gauged_at: Instant,
     gauged_bytes: u64,
     /// The age of the oldest video that waits for another turn.
@@ -143,6 +148,10 @@ pub(super) fn wall_clock() -> SystemTime {
     SystemTime::now()
 }
 
+fn thread_cpu_time() -> Duration {
+    clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or_default()
+}
+
 /// A turn longer than this counts as a stall, since it causes an audible or visible delay.
 const STALL: Duration = Duration::from_millis(50);
 
@@ -168,6 +177,7 @@ impl Worker {
             busy: Duration::ZERO,
             paused: Duration::ZERO,
             busy_with_deferred: Duration::ZERO,
+            counted_cpu: Duration::ZERO,
             gauged_at: clock(),
             gauged_bytes: 0,
             video_delay: None,
@@ -225,7 +235,7 @@ impl Worker {
             return Duration::ZERO;
         }
         self.flush();
-        let started = clock();
+        let (started, cpu_before) = (clock(), thread_cpu_time());
         while let Some(task) = self.deferred.pop_front() {
             self.now = clock();
             match task {
@@ -243,6 +253,7 @@ impl Worker {
             }
         }
         self.drain();
+        self.counted_cpu += thread_cpu_time() - cpu_before;
         clock().duration_since(started)
     }
 
@@ -487,6 +498,9 @@ impl Worker {
         let stats = self.parts.sfu.stats();
         let gauges = &self.parts.gauges;
         gauges.load_percent.store(all, Ordering::Relaxed);
+        let cpu = thread_cpu_time();
+        let micros = cpu.saturating_sub(std::mem::replace(&mut self.counted_cpu, cpu)).as_nanos() / elapsed.as_millis();
+        gauges.media_cpu_micros.store(u32::try_from(micros).unwrap_or(0), Ordering::Relaxed);
         let sheds = self.parts.sfu.sheds_video();
         gauges.media_percent.store(if sheds { 100 } else { media }, Ordering::Relaxed);
         self.counters.shedding.set(u8::from(sheds));
