@@ -10,7 +10,7 @@ use rustix::net::addr::SocketAddrArg;
 use rustix::net::{MMsgHdr, SendAncillaryBuffer, SendFlags, sendmmsg};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 
-use super::steering;
+use super::steering::{self, Traffic};
 
 /// The socket buffer size in each direction: about 100 ms at 300 Mbit/s. The kernel may grant less.
 const SOCKET_BUFFER: usize = 4 * 1024 * 1024;
@@ -31,8 +31,8 @@ pub struct BoundSocket {
     state: UdpSocketState,
     /// The address of the ICE host candidate.
     advertised: SocketAddr,
-    /// See [`Self::split_off_speech`].
-    pub(super) is_for_speech: bool,
+    /// See [`Self::split`].
+    pub(super) traffic: Traffic,
 }
 
 impl BoundSocket {
@@ -41,21 +41,22 @@ impl BoundSocket {
     /// # Errors
     /// [`SocketError`] when the system refuses.
     pub fn bind(listen: SocketAddr, advertise: Option<IpAddr>) -> Result<Self, SocketError> {
-        Self::open(listen, advertise, false).map_err(|source| SocketError { address: listen, source })
+        Self::open(listen, advertise, Traffic::Main).map_err(|source| SocketError { address: listen, source })
     }
 
-    /// Opens a second socket on the same port, which receives audio and STUN from now on. The port is shared only now, so
-    /// that binding it has failed if another process uses it.
-    pub(super) fn split_off_speech(&self) -> io::Result<Self> {
+    /// Opens the sockets for speech and for feedback on the same port. The port is shared only now, so that binding it has
+    /// failed if another process uses it.
+    pub(super) fn split(&self) -> io::Result<(Self, Self)> {
         SockRef::from(&self.socket).set_reuse_port(true)?;
-        let speech = Self::open(self.socket.local_addr()?, Some(self.advertised.ip()), true)?;
-        steering::attach(&speech.socket)?;
-        Ok(speech)
+        let open = |traffic| Self::open(self.socket.local_addr()?, Some(self.advertised.ip()), traffic);
+        let others = (open(Traffic::Speech)?, open(Traffic::Feedback)?);
+        steering::attach(&self.socket)?;
+        Ok(others)
     }
 
-    fn open(listen: SocketAddr, advertise: Option<IpAddr>, is_for_speech: bool) -> io::Result<Self> {
+    fn open(listen: SocketAddr, advertise: Option<IpAddr>, traffic: Traffic) -> io::Result<Self> {
         let socket = Socket::new(Domain::for_address(listen), Type::DGRAM, Some(Protocol::UDP))?;
-        socket.set_reuse_port(is_for_speech)?;
+        socket.set_reuse_port(traffic != Traffic::Main)?;
         // Best effort: the system limits the size.
         let _ = socket.set_recv_buffer_size(SOCKET_BUFFER);
         let _ = socket.set_send_buffer_size(SOCKET_BUFFER);
@@ -64,7 +65,7 @@ impl BoundSocket {
         let state = UdpSocketState::new(UdpSockRef::from(&socket))?;
         let bound = socket.local_addr()?;
         let advertised = SocketAddr::new(advertise.unwrap_or_else(|| bound.ip()), bound.port());
-        Ok(Self { socket, state, advertised, is_for_speech })
+        Ok(Self { socket, state, advertised, traffic })
     }
 
     /// The address announced to clients.
@@ -177,23 +178,26 @@ mod tests {
     }
 
     #[test]
-    fn speech_and_stun_arrive_while_video_overflows_its_buffer() {
+    fn speech_stun_and_feedback_arrive_while_video_overflows_its_buffer() {
         let main = BoundSocket::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).unwrap();
-        let (speech, client) = (main.split_off_speech().unwrap(), UdpSocket::bind("127.0.0.1:0").unwrap());
+        let ((speech, feedback), client) = (main.split().unwrap(), UdpSocket::bind("127.0.0.1:0").unwrap());
         assert!(BoundSocket::bind(main.advertised(), None).is_err(), "another node can't share the port");
         SockRef::from(&main.socket).set_recv_buffer_size(20_000).unwrap();
         let send = |head: [u8; 2], length: usize| {
             client.send_to(&[&head[..], &vec![0; length - 2]].concat(), main.advertised()).unwrap();
         };
-        // VP8, Chromium's H.264, RTCP and DTLS.
-        let others = [([0x90, 96], 80), ([0x90, 109], 1_100), ([0x80, 201], 80), ([23, 111], 80)];
+        // VP8, Chromium's H.264, a receiver report, a NACK and DTLS.
+        let others = [([0x90, 96], 80), ([0x90, 109], 1_100), ([0x80, 201], 80), ([0x81, 205], 80), ([23, 111], 80)];
         others.into_iter().for_each(|(head, length)| send(head, length));
         (0..100).for_each(|_| send([0x90, 96], 1_100));
         // Opus with a marker, Firefox's Opus, RED and STUN.
         let urgent = [([0x90, 0x80 | 111], 80), ([0x90, 109], 80), ([0x90, 63], 700), ([0, 1], 100)];
         urgent.into_iter().for_each(|(head, length)| send(head, length));
         assert_eq!(received(&speech, 4), urgent.map(|(head, _)| head));
-        assert_eq!(received(&main, 4)[..4], others.map(|(head, _)| head));
+        let reports = [[0x8f, 205], [0xaf, 205]];
+        reports.into_iter().for_each(|head| send(head, 40));
+        assert_eq!(received(&feedback, 2), reports);
+        assert_eq!(received(&main, 5)[..5], others.map(|(head, _)| head));
         assert!(speech.drops() == 0 && (50..100).contains(&main.drops()), "{}", main.drops());
     }
 

@@ -99,6 +99,8 @@ pub(super) struct Worker {
     outgoing: Vec<Vec<(SocketAddr, Train)>>,
     /// Which sockets had datagrams waiting when the turn began.
     readable: Vec<bool>,
+    /// Feedback is not read again before this time.
+    feedback_at: Instant,
     buffers: ReceiveBuffers,
     /// The clients' TCP and TURN connections that belong to this worker.
     tcp_connections: HashMap<Path, TcpConnection>,
@@ -167,6 +169,7 @@ impl Worker {
             taps: TapOutbox::default(),
             outgoing,
             readable: Vec::new(),
+            feedback_at: clock(),
             buffers: ReceiveBuffers::new(),
             tcp_connections: HashMap::new(),
             deferred: VecDeque::new(),

@@ -119,7 +119,7 @@ impl Workers {
             };
             let parts = Parts {
                 sfu: Sfu::new(clock(), settings, certificate.clone()),
-                sockets: with_speech_sockets(sockets),
+                sockets: with_split_sockets(sockets),
                 inbox,
                 siblings: mailboxes.clone(),
                 index,
@@ -208,10 +208,11 @@ fn bind(config: &Media, worker: u16) -> Result<Vec<BoundSocket>, SocketError> {
 }
 
 /// A worker reads its sockets in order, so those for speech come first.
-fn with_speech_sockets(sockets: Vec<BoundSocket>) -> Arc<[BoundSocket]> {
+fn with_split_sockets(sockets: Vec<BoundSocket>) -> Arc<[BoundSocket]> {
     let warn = |error: &io::Error| tracing::warn!(%error, "speech has to share its receive buffer with video");
-    let speech: Vec<_> = sockets.iter().filter_map(|socket| socket.split_off_speech().inspect_err(warn).ok()).collect();
-    speech.into_iter().chain(sockets).collect()
+    let others = sockets.iter().filter_map(|socket| socket.split().inspect_err(warn).ok());
+    let (speech, feedback): (Vec<_>, Vec<_>) = others.unzip();
+    speech.into_iter().chain(sockets).chain(feedback).collect()
 }
 
 /// Binds one listener per address, however many workers there are, because firewalls open few ports.

@@ -10,6 +10,7 @@ use super::{MAX_WAIT, Worker, clock};
 use crate::workers::driver::fence::MAX_WAIT_WITH_CLIENTS;
 use crate::workers::driver::governor::Governor;
 use crate::workers::driver::socket::BoundSocket;
+use crate::workers::driver::steering::Traffic;
 
 /// The maximum number of messages per turn. The rest wait, so that sockets and timers are served in between.
 const MAX_MESSAGES_PER_TURN: usize = 512;
@@ -27,6 +28,9 @@ const FENCE_INTERVAL: Duration = Duration::from_millis(5);
 /// How late a timer may run. Timers send feedback, retries and batched data messages, but no new media. With this
 /// slack they mostly run in a turn that a packet starts, which saves a tenth of the CPU time in small rooms.
 const TIMER_SLACK: Duration = Duration::from_millis(4);
+
+/// Transport-wide feedback collects for this long after a read. It carries its own times, and covers 50 ms or more.
+const FEEDBACK_PAUSE: Duration = Duration::from_millis(10);
 
 /// Reading also stops once this many packets wait for subscribers, since most of their cost is still to come.
 const MAX_BACKLOG: usize = 4_096;
@@ -50,7 +54,12 @@ impl Worker {
         if self.parts.fence.is_closed() {
             until = until.min(FENCE_INTERVAL);
         } else {
-            let sockets = self.parts.sockets.iter();
+            let is_paused = now < self.feedback_at;
+            if is_paused {
+                until = until.min(self.feedback_at + TIMER_SLACK - now);
+            }
+            // The sockets for feedback are the last ones.
+            let sockets = self.parts.sockets.iter().filter(|socket| !is_paused || socket.traffic != Traffic::Feedback);
             fds.extend(sockets.map(|socket| PollFd::from_borrowed_fd(socket.fd(), PollFlags::IN)));
         }
         let inbox = fds.len();
@@ -107,7 +116,7 @@ impl Worker {
                 continue;
             }
             let mut has_more = false;
-            let governor = self.parts.governor.as_ref().filter(|_| !socket.is_for_speech);
+            let governor = self.parts.governor.as_ref().filter(|_| socket.traffic != Traffic::Speech);
             let batches = governor.map_or(usize::MAX, Governor::batches).min(MAX_BATCHES_PER_TURN);
             for batch in 1..=batches {
                 let before = self.parts.sfu.backlog().packets;
@@ -124,6 +133,9 @@ impl Worker {
                 if !has_more && batch < batches {
                     self.wait_for_frame();
                 }
+            }
+            if socket.traffic == Traffic::Feedback {
+                self.feedback_at = if has_more { self.now } else { self.now + FEEDBACK_PAUSE };
             }
             is_behind |= has_more;
         }

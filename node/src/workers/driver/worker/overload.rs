@@ -8,6 +8,7 @@ use plenary_media::io::Input;
 use super::Worker;
 use crate::socket_drops;
 use crate::workers::driver::governor::{DROP_INTERVAL, Drops, Turn, Utilisation};
+use crate::workers::driver::steering::Traffic;
 
 /// The stop and start thresholds for holding a grid's video, in percent of utilisation. The gap exceeds what holding saves.
 const HOLD_THRESHOLDS: (u32, u32) = (18, 25);
@@ -62,7 +63,8 @@ impl Worker {
             return;
         }
         let [speech_drops, main_drops] = [true, false].map(|is_for_speech| {
-            let sockets = self.parts.sockets.iter().filter(|socket| socket.is_for_speech == is_for_speech);
+            let sockets =
+                self.parts.sockets.iter().filter(|socket| (socket.traffic == Traffic::Speech) == is_for_speech);
             sockets.map(|socket| socket.drops()).sum::<u64>()
         });
         self.counters.speech_drops.absolute(speech_drops);
