@@ -115,7 +115,7 @@ it('ends the delay for an uplink although heavy loss goes on', () => {
   const link = { lost: 5, roundTripMs: 20 };
   play(3, link);
   play(0.25, { ...link, freezes: 1 });
-  expect(play(29, link)[0]).toBe(200);
+  expect(play(29, link)[0]).toBe(140);
   expect(play(6, link)[0]).toBe(60);
 });
 
@@ -159,7 +159,9 @@ it("waits for the publisher's repairs after one freeze on a short path, but not 
   expect(play(5, { freezes: 1, roundTripMs: 0 })).toEqual(UNTOUCHED);
   expect(play(2, { nacks: 1, roundTripMs: 0 })[0]).toBe(45);
   play(0.25, { nacks: 1, freezes: 1, roundTripMs: 0 });
-  expect(play(0.5, { nacks: 1, roundTripMs: 0 })[0]).toBe(200);
+  expect(play(0.5, { nacks: 1, roundTripMs: 0 })[0]).toBe(140);
+  play(0.25, { nacks: 1, freezes: 1, roundTripMs: 0 });
+  expect(play(0.5, { nacks: 1, roundTripMs: 0 })[0], 'after another freeze').toBe(200);
 });
 
 it('waits for redundant audio that hides the loss, but comes too late', () => {

@@ -34,8 +34,8 @@ const MIN_DELAY_MS = 60;
 const CONCEALMENT = { stepMs: 15, maxMs: 120 };
 /** It also grows with each freeze. */
 const FREEZE = { stepMs: 30, maxMs: 150 };
-/** The wait for repairs on a publisher's uplink. They take that link's round trip, which we don't know, and often several. */
-const UPLINK_DELAY_MS = 200;
+/** The wait for repairs on a publisher's uplink, whose round trip we don't know. The second applies if video freezes again. */
+const UPLINK_DELAY_MS = { first: 140, second: 200 };
 /** A longer delay would disturb the conversation. */
 const MAX_DELAY_MS = 300;
 /** How long the delay stays after the loss has ended. */
@@ -99,7 +99,8 @@ export class RepairDelay {
     const repairMs = roundTripMs + DETECTION_MS;
     // Even a second retransmission on our own link would have been in time, so the loss is probably the publisher's.
     const isUplink = freezes > 0 && repairMs + roundTripMs < FREEZE_MS;
-    if (isUplink) [this.#minMs, this.#uplinkWait] = [UPLINK_DELAY_MS, this.#nextWait];
+    const { first, second } = UPLINK_DELAY_MS;
+    if (isUplink) [this.#minMs, this.#uplinkWait] = [this.ms < first ? first : second, this.#nextWait];
     // On a long path, every retransmission would be a freeze.
     if (isUplink || repairMs > FREEZE_MS || this.#latenessMs === full) this.#wait = this.#nextWait;
   }

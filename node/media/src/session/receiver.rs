@@ -278,7 +278,10 @@ impl Receiver {
         self.due = self.feedback_at;
         if sends_feedback && self.report_at <= now {
             self.report_at = now + REPORT_INTERVAL;
-            let blocks = self.layers.all.iter_mut().filter_map(|layer| layer.stream.as_mut()?.report(now, layer.ssrc?));
+            let blocks = self.layers.all.iter_mut().filter_map(|layer| {
+                let stream = layer.stream.as_mut()?;
+                stream.report(now + stream.repair.hidden_delay(round_trip, &self.arrivals.random_loss), layer.ssrc?)
+            });
             writer.reports(&blocks.collect::<Vec<_>>());
             if let Some((bits, ssrc)) = self.cap.bits(now).and_then(|bits| Some((bits, self.layers.video_ssrc()?))) {
                 writer.maximum_bitrate(bits, ssrc);

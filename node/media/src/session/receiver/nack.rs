@@ -33,6 +33,13 @@ impl Repair {
         }
     }
 
+    /// The part of the round trip that receiver reports hide. libwebrtc then also answers the second request for a packet,
+    /// so that a lost retransmission does not cost another round trip.
+    pub(super) fn hidden_delay(self, round_trip: Duration, random_loss: &RandomLoss) -> Duration {
+        let is_hidden = self == Self::Rtx && random_loss.is_moderate();
+        if is_hidden { round_trip.saturating_sub(MIN_INTERVAL / 4) } else { Duration::ZERO }
+    }
+
     /// The time until the next request. libwebrtc resends a packet at most once per round trip and ignores other
     /// requests, so extra ones cost little and make up for lost ones. Other publishers answer every request.
     fn interval(self, requests: u8, round_trip: Duration, random_loss: &RandomLoss) -> Duration {

@@ -4,6 +4,8 @@
 //! A publisher answers loss by sending less. A bottleneck then delivers as much as before and loses less, whatever kind
 //! of queue it has. A path with random loss delivers less and loses the same share.
 
+use std::ops::Range;
+
 /// The minimum length of a measurement period in microseconds, and its minimum number of packets.
 const PERIOD: i64 = 500_000;
 const MIN_PACKETS: u32 = 40;
@@ -11,6 +13,7 @@ const MIN_PACKETS: u32 = 40;
 const MAX_PERIOD: u32 = 1_500_000;
 /// Publishers tolerate less loss than this.
 const MIN_LOSS: f64 = 0.05;
+const MODERATE_LOSS: Range<f64> = 0.03..0.16;
 /// A higher mean loss always counts as congestion.
 const MAX_LOSS: f64 = 0.45;
 /// The number of periods that a later one is compared with, at least.
@@ -31,6 +34,8 @@ const VALIDITY: i64 = 30_000_000;
 pub(super) struct RandomLoss {
     started_at: i64,
     period: Counts,
+    /// The moving average of the periods' loss.
+    mean_loss: f64,
     comparison: Option<Comparison>,
     detection: Option<Detection>,
 }
@@ -74,6 +79,11 @@ impl RandomLoss {
         self.detection.is_some()
     }
 
+    /// Whether the loss often hits a retransmission too, but is low enough to send each one twice.
+    pub(super) fn is_moderate(&self) -> bool {
+        MODERATE_LOSS.contains(&self.mean_loss)
+    }
+
     /// Adds the packets since the previous call. The last of them arrived at `micros`.
     pub(super) fn handle_packets(&mut self, micros: i64, counts: Counts) {
         self.period.sent = self.period.sent.saturating_add(counts.sent);
@@ -85,6 +95,7 @@ impl RandomLoss {
         let length = u32::try_from(micros - std::mem::replace(&mut self.started_at, micros)).unwrap_or(u32::MAX);
         let Counts { sent, arrived, bytes } = std::mem::take(&mut self.period);
         let (loss, rate) = (1.0 - f64::from(arrived) / f64::from(sent), f64::from(bytes) / f64::from(length));
+        self.mean_loss += (loss - self.mean_loss) * WEIGHT;
         // A period has few packets, so a single one with little loss does not end a detection.
         let recent_loss = self.detection.map_or(loss, |detection| detection.recent_loss.midpoint(loss));
         if length > MAX_PERIOD || recent_loss < MIN_LOSS {

@@ -315,6 +315,24 @@ fn requests_stay_frequent_only_under_random_loss() {
     assert!(requests(Uplink::with_random_loss(0)) > 2 * requests(Uplink::new(0, 0, 800)));
 }
 
+#[test]
+fn reports_hide_the_round_trip_only_under_moderate_loss() {
+    for (loss_percent, hidden_ms) in [(0, 0), (1, 0), (10, 95), (30, 0)] {
+        let mut uplink = Uplink::new(0, loss_percent, 20_000);
+        uplink.reported_losses(2_000, 3);
+        let Publisher { receiver, reports, time, .. } = &mut uplink.publisher;
+        let now = receiver.epoch + Duration::from_millis(*time);
+        receiver.layers.all[1].stream.as_mut().unwrap().sender_report = Some((1 << 32, now));
+        (receiver.report_at, receiver.feedback_at) = (now, Some(now));
+        reports.clear();
+        for datagram in receiver.poll_rtcp(now, ROUND_TRIP) {
+            uplink.publisher.read(&datagram);
+        }
+        let expected = rtcp::delay_units(Duration::from_millis(hidden_ms));
+        assert_eq!(uplink.publisher.reports[0].since_last_report, expected, "at {loss_percent} %");
+    }
+}
+
 proptest! {
     #[test]
     fn any_numbering_gives_a_few_small_datagrams_and_leaves_no_timer(
