@@ -5,9 +5,11 @@ package main
 import (
 	"log"
 	"sync"
+	"time"
 
 	"github.com/gorilla/websocket"
 	"github.com/pion/interceptor"
+	"github.com/pion/interceptor/pkg/report"
 	"github.com/pion/interceptor/pkg/twcc"
 	"github.com/pion/webrtc/v4"
 )
@@ -36,7 +38,9 @@ func newPeerConnection() *webrtc.PeerConnection {
 	check(media.RegisterHeaderExtension(level, webrtc.RTPCodecTypeAudio))
 	check(webrtc.ConfigureSimulcastExtensionHeaders(media))
 	check(webrtc.ConfigureNack(media, interceptors))
-	check(webrtc.ConfigureRTCPReports(interceptors))
+	// Pion reports on each slot in a datagram of its own. At this interval, that makes as many as Chromium sends.
+	interceptors.Add(must(report.NewReceiverInterceptor(report.ReceiverInterval(10 * time.Second))))
+	interceptors.Add(must(report.NewSenderInterceptor()))
 	arrivals := &feedback{recorder: twcc.NewRecorder(1)}
 	settings := webrtc.SettingEngine{BufferFactory: arrivals.newBuffer}
 	api := webrtc.NewAPI(webrtc.WithMediaEngine(media), webrtc.WithInterceptorRegistry(interceptors), webrtc.WithSettingEngine(settings))
