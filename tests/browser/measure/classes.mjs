@@ -57,6 +57,7 @@ async function measure(testbed, { name, part, label, start, binary }) {
   const [own, ofOurPage] = [label, 'Plenary'].map((server) => `${FOLDER}/classes/${name}-${server}.json`);
   const read = (file) => (existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {});
   try {
+    if (part !== 'Chromium' && !existsSync(own)) throw new Error('there are no captures yet: run the part Chromium first');
     const server = await start(resolve(binary), part === 'server' ? onCore(0) : ['env'], cleanups);
     if (part === 'server') return await measureServer({ server, testbed, kind, traffic: JSON.parse(readFileSync(own, 'utf8')), cleanups });
     const known = { tiles: read(ofOurPage).tiles, captures: read(own).captures };

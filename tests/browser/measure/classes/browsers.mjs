@@ -14,8 +14,10 @@ import { childProcesses, cpuSeconds } from './cpu.mjs';
 import { addVideoFinder, playAsCamera, readLuma, recordFrames } from './page.mjs';
 import { startReplay } from './replay.mjs';
 
-/** Bandwidth estimates and layers need the first time. The second is a multiple of the screen's scrolling and the camera's loop. */
-const [SETTLE_MS, WINDOW_MS] = [12_000, 12_000];
+/** How long bandwidth estimates and layers take to settle. */
+const SETTLE_MS = 12_000;
+/** A multiple of the screen's scrolling and of the camera's loop. */
+const WINDOW_MS = 12_000;
 const PSNR_SAMPLES = 3;
 /** What IPv4, UDP and SRTP add to an RTP packet. */
 const PACKET_OVERHEAD = 44;

@@ -56,7 +56,10 @@ export function playAsCamera({ base64, width, height }) {
     const player = (window.player = Object.assign(document.createElement('video'), { muted: true, loop: true }));
     player.src = URL.createObjectURL(new Blob([Uint8Array.fromBase64(base64)], { type: 'video/webm' }));
     await player.play();
-    const [camera] = (player.captureStream?.() ?? player.mozCaptureStream()).getVideoTracks();
+    // A track of the player itself would end with the first loop.
+    const sheet = Object.assign(document.createElement('canvas'), { width, height }).getContext('2d');
+    setInterval(() => sheet.drawImage(player, 0, 0), 1000 / 30);
+    const [camera] = sheet.canvas.captureStream().getVideoTracks();
     return new MediaStream([...tracks, Object.assign(camera, { getSettings: () => ({ width, height }) })]);
   };
 }

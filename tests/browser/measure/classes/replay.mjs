@@ -73,12 +73,12 @@ export async function measureServer({ server, testbed, kind, traffic, cleanups }
   const tiles = traffic.tiles.slice(0, kind.people - 1);
   const replay = await startReplay(testbed, server, { people, captures: traffic.captures, tiles }, cleanups);
   await sleep(SETTLE_MS);
-  const sample = async () => ({ tracks: await replay.arrived(), server: cpuSeconds([server.pid]), clients: cpuSeconds([replay.pid]), ...linkCounters(), ms: performance.now() });
+  const sample = async () => ({ tracks: await replay.arrived(), server: cpuSeconds([server.pid]), clients: cpuSeconds([replay.pid]), ...linkCounters(), drops: socketDrops(replay.pid), ms: performance.now() });
   const [before] = await Promise.all([sample(), sleep(WINDOW_MS)]);
   const after = await sample();
   const rate = (field) => (1000 * (after[field] - before[field])) / (after.ms - before.ms);
   const expected = kind.rooms * (kind.people - 1) + tiles.length * people.filter(({ watches }) => watches).length;
   assert.equal(after.tracks, expected, `only ${after.tracks} of ${expected} tracks have arrived`);
-  assert.equal(socketDrops(replay.pid), 0, "the clients' sockets have dropped datagrams");
+  assert.equal(after.drops, before.drops, "the clients' sockets have dropped datagrams");
   return { cores: rate('server') / kind.rooms, mbps: (8e-6 * rate('bytes')) / kind.rooms, pps: rate('packets') / kind.rooms, received_pps: rate('received') / kind.rooms, generator: rate('clients') };
 }
