@@ -3,12 +3,19 @@
 use plenary_model::Source;
 
 use crate::cuts::outside;
-use crate::index::Span;
+use crate::index::{Span, TrackInfo};
 use crate::recording::{RecordingIndex, Track};
 use crate::turns::{Chapter, Turn};
 
 /// A gap shorter than this does not end a screen share: some browsers send nothing while a screen is static.
 const STILL_SCREEN_MS: u64 = 15_000;
+
+/// A screen share. Each of its codecs has a track, and the sender can change between them at any time.
+pub(crate) struct Share {
+    pub(crate) chapter: Chapter,
+    /// The numbers of its tracks, and the consecutive intervals in which they have the picture.
+    pub(crate) sections: Vec<(usize, Span)>,
+}
 
 impl RecordingIndex {
     /// The chapters of the active speakers, starting at the first speech. A speaker stays active until another
@@ -27,14 +34,33 @@ impl RecordingIndex {
     /// The screen shares. They overlap when several participants shared simultaneously.
     #[must_use]
     pub fn screens(&self) -> Vec<Chapter> {
-        let tracks = self.tracks().iter().filter(|track| track.info.source.first() == Source::Screen);
-        let shared = |track: &Track| {
-            let participant = track.info.participant;
-            outside(&track.active(), &self.cuts).into_iter().map(move |span| Chapter { participant, span })
+        let shared = |Share { chapter, .. }: Share| {
+            outside(&[chapter.span], &self.cuts).into_iter().map(move |span| Chapter { span, ..chapter })
         };
-        let mut screens: Vec<Chapter> = tracks.flat_map(shared).collect();
+        let mut screens: Vec<Chapter> = self.shares().into_iter().flat_map(shared).collect();
         screens.sort_by_key(|chapter| (chapter.span.start_ms, chapter.participant));
         screens
+    }
+
+    pub(crate) fn shares(&self) -> Vec<Share> {
+        let screens = self.tracks().iter().enumerate().filter(|(_, track)| track.info.source.first() == Source::Screen);
+        let mut sent: Vec<(TrackInfo, usize, Span)> = screens
+            .flat_map(|(number, track)| track.sent(0).into_iter().map(move |span| (track.info, number, span)))
+            .collect();
+        sent.sort_by_key(|(info, _, span)| (*info, span.start_ms));
+        // Another codec can be sent so briefly that it leaves no gap.
+        sent.dedup_by(|next, one| one.0 == next.0 && next.2.end_ms <= one.2.end_ms);
+        let shares = sent.chunk_by(|one, next| one.0 == next.0 && next.2.start_ms <= one.2.end_ms + STILL_SCREEN_MS);
+        let share = |sent: &[(TrackInfo, usize, Span)]| {
+            let span = Span { start_ms: sent[0].2.start_ms, end_ms: sent[sent.len() - 1].2.end_ms };
+            let mut starts: Vec<(usize, u64)> = sent.iter().map(|(_, number, span)| (*number, span.start_ms)).collect();
+            starts.dedup_by_key(|(number, _)| *number);
+            let ends = starts.iter().skip(1).map(|(_, start_ms)| *start_ms).chain([span.end_ms]);
+            let sections =
+                starts.iter().zip(ends).map(|(&(number, start_ms), end_ms)| (number, Span { start_ms, end_ms }));
+            Share { chapter: Chapter { participant: sent[0].0.participant, span }, sections: sections.collect() }
+        };
+        shares.map(share).collect()
     }
 }
 
@@ -42,7 +68,10 @@ impl Track {
     /// The intervals in which the participant sent this track.
     #[must_use]
     pub fn active(&self) -> Vec<Span> {
-        let longest_pause = if self.info.source.first() == Source::Screen { STILL_SCREEN_MS } else { 0 };
+        self.sent(if self.info.source.first() == Source::Screen { STILL_SCREEN_MS } else { 0 })
+    }
+
+    fn sent(&self, longest_pause: u64) -> Vec<Span> {
         let mut start_ms = self.span.start_ms;
         let gaps = self.gaps().into_iter().filter(|gap| gap.duration_ms() > longest_pause);
         let ends = gaps.chain([Span { start_ms: self.span.end_ms, end_ms: self.span.end_ms }]);

@@ -5,6 +5,7 @@ use std::iter::successors;
 
 use plenary_model::{ParticipantId, Source};
 
+use crate::chapters::Share;
 use crate::index::Span;
 use crate::recording::RecordingIndex;
 use crate::turns::Chapter;
@@ -48,7 +49,8 @@ struct Picture {
 #[derive(Clone, Copy)]
 enum Content {
     Camera(Shown, Source),
-    Stage(Stage),
+    /// With the time at which it took the stage.
+    Stage(Stage, u64),
 }
 
 /// The scenes of a recording, in order. No scene covers a time in which nothing was recorded.
@@ -96,20 +98,26 @@ pub fn typical_ms(scenes: &[Scene]) -> u64 {
 
 /// The spans in which cameras and screens have video and whiteboards are shown, sorted by start time.
 fn pictures(index: &RecordingIndex) -> Vec<Picture> {
-    let tracks =
-        index.tracks().iter().enumerate().filter(|(_, track)| !track.codec().is_audio() && !index.is_inset(track));
-    let pictures = tracks.flat_map(|(number, track)| {
-        let shown = Shown { participant: track.info.participant, track: Some(number) };
-        let is_screen = track.info.source.first() == Source::Screen;
+    let tracks = index.tracks().iter().enumerate();
+    let cameras = tracks.filter(|(_, track)| {
+        !track.codec().is_audio() && !index.is_inset(track) && track.info.source.first() != Source::Screen
+    });
+    let cameras = cameras.flat_map(|(number, track)| {
         let content =
-            if is_screen { Content::Stage(Stage::Screen(shown)) } else { Content::Camera(shown, track.info.source) };
+            Content::Camera(Shown { participant: track.info.participant, track: Some(number) }, track.info.source);
         track.active().into_iter().map(move |span| Picture { span, content })
     });
-    let whiteboards = index.whiteboards().iter().enumerate().flat_map(|(number, whiteboard)| {
-        let content = Content::Stage(Stage::Whiteboard(number));
-        whiteboard.shown.iter().map(move |span| Picture { span: *span, content })
+    let screens = index.shares().into_iter().flat_map(|Share { chapter, sections }| {
+        sections.into_iter().map(move |(number, span)| {
+            let screen = Stage::Screen(Shown { participant: chapter.participant, track: Some(number) });
+            Picture { span, content: Content::Stage(screen, chapter.span.start_ms) }
+        })
     });
-    let mut pictures: Vec<Picture> = pictures.chain(whiteboards).collect();
+    let whiteboards = index.whiteboards().iter().enumerate().flat_map(|(number, whiteboard)| {
+        let stage = Stage::Whiteboard(number);
+        whiteboard.shown.iter().map(move |span| Picture { span: *span, content: Content::Stage(stage, span.start_ms) })
+    });
+    let mut pictures: Vec<Picture> = cameras.chain(screens).chain(whiteboards).collect();
     pictures.sort_by_key(|picture| picture.span.start_ms);
     pictures
 }
@@ -133,7 +141,10 @@ fn visible(speakers: &[Chapter], present: &[&Picture], at_ms: u64) -> (Option<Sh
             cameras().next_back().map(|(shown, _)| shown.participant).or_else(|| Some(speakers.first()?.participant))
         }
     };
-    (speaker.map(camera_of), latest().find_map(|one| if let Content::Stage(stage) = one { Some(stage) } else { None }))
+    let stages = present
+        .iter()
+        .filter_map(|one| if let Content::Stage(stage, since) = one.content { Some((stage, since)) } else { None });
+    (speaker.map(camera_of), stages.max_by_key(|(_, since)| *since).map(|(stage, _)| stage))
 }
 
 /// Merges consecutive scenes with the same layout. A scene shorter than `shortest` is absorbed by the scene before it.
@@ -179,7 +190,9 @@ fn divided(scenes: Vec<Scene>) -> Vec<Scene> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::Recorded;
+    use crate::codec::Codec;
+    use crate::frame::Frame;
+    use crate::testing::{Recorded, picture, track};
 
     /// Builds a recording from its parts and the media that participants sent. Times are in seconds.
     fn recording(parts: &[(u64, u64)], sent: &[(u128, Source, u64, u64)]) -> RecordingIndex {
@@ -216,6 +229,28 @@ mod tests {
         let expected =
             [(0, 10, 1, 0), (10, 15, -2, 0), (15, 20, -2, 3), (20, 22, -2, 1), (22, 25, -2, 3), (25, 30, -2, 0)];
         assert_eq!(shown(&index), expected);
+    }
+
+    #[test]
+    fn a_screen_that_changes_its_codec_stays_one_share() {
+        let (vp8, av1) = (Codec::Vp8, Codec::Av1);
+        let sent = [(1, vp8, 0..2), (1, av1, 2..10), (1, vp8, 10..20), (1, av1, 20..30), (2, vp8, 16..24)];
+        let frames = sent.into_iter().flat_map(|(who, codec, seconds)| {
+            let times = (seconds.start * 1_000..seconds.end * 1_000).step_by(100);
+            times.map(move |ms: u64| {
+                (track(who, Source::Screen), Frame { codec, ..picture(ms, ms.is_multiple_of(2_000)) })
+            })
+        });
+        let index = Recorded::from_frames(&[0..15_000, 15_000..30_000], &Vec::from_iter(frames)).index;
+        let screen = |scene: Scene| {
+            let Some(Stage::Screen(Shown { participant, track: Some(number) })) = scene.stage else {
+                panic!("{scene:?}")
+            };
+            ((scene.span.start_ms + 500) / 1_000, participant.uuid().as_u128(), index.tracks()[number].codec())
+        };
+        let screens = Vec::from_iter(scenes(&index).into_iter().map(screen));
+        assert_eq!(screens, [(0, 1, vp8), (2, 1, av1), (10, 1, vp8), (16, 2, vp8), (24, 1, av1)]);
+        assert_eq!(Vec::from_iter(index.screens().iter().map(|chapter| chapter.span.start_ms)), [0, 16_000]);
     }
 
     #[test]

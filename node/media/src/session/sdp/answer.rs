@@ -1,7 +1,6 @@
 //! Edits the SDP answer that str0m writes, where m-lines must differ. str0m has one set of header extensions for all
 //! m-lines, and supports Opus parameters (RFC 7587 §6.1) neither together with RFC 2198 nor per m-line.
 
-use plenary_codec::av1::dependency;
 use str0m::rtp::Extension;
 
 /// The last of the Opus parameters that str0m writes.
@@ -28,14 +27,8 @@ pub(crate) fn complete(answer: &str, offer: &str) -> String {
         // libwebrtc expects the same type of feedback on all m-lines.
         let resends_in_place = is_published(section) && !(has_rtx(section) && has_rtx(offered));
         let section = section.replace(OWN, &parameters);
-        // With a dependency descriptor, libwebrtc omits the temporal layer from VP8's payload (`MinimizeDescriptor` in
-        // `rtp_sender_video.cc`). The descriptor is read only for spatial layers, which simulcast does not have.
-        let is_simulcast = section.lines().any(|line| line.starts_with("a=simulcast:"));
-        let is_omitted = |line: &str| {
-            resends_in_place && enables(line, Extension::TransportSequenceNumber.as_uri())
-                || is_simulcast && enables(line, dependency::URI)
-        };
-        completed.extend(section.split_inclusive('\n').filter(|line| !is_omitted(line)));
+        let lines = section.split_inclusive('\n');
+        completed.extend(lines.filter(|line| !(resends_in_place && enables_transport_sequence(line))));
     }
     completed
 }
@@ -49,8 +42,8 @@ fn has_rtx(section: &str) -> bool {
     section.lines().any(|line| line.starts_with("a=rtpmap:") && line.to_ascii_lowercase().contains(" rtx/"))
 }
 
-fn enables(line: &str, extension: &str) -> bool {
-    line.starts_with("a=extmap:") && line.contains(extension)
+fn enables_transport_sequence(line: &str) -> bool {
+    line.starts_with("a=extmap:") && line.contains(Extension::TransportSequenceNumber.as_uri())
 }
 
 /// Splits a description into its session part and one part per m-line.
@@ -72,14 +65,6 @@ fn has(section: &str, parameter: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_simulcast_is_answered_without_the_dependency_descriptor() {
-        let single = format!("m=video 9 UDP/TLS/RTP/SAVPF 96\r\na=extmap:13 {}\r\n", dependency::URI);
-        let simulcast = "m=video 9 UDP/TLS/RTP/SAVPF 96\r\na=simulcast:recv l;m\r\n";
-        let answer = format!("v=0\r\n{simulcast}a=extmap:13 {}\r\n{single}", dependency::URI);
-        assert_eq!(complete(&answer, &answer), format!("v=0\r\n{simulcast}{single}"));
-    }
 
     #[test]
     fn each_m_line_is_answered_separately() {
