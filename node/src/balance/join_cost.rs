@@ -11,6 +11,9 @@ const WINDOW: usize = 30;
 /// A join's handshake and its last writes can fall into the next second.
 const JOIN_SECONDS: usize = 2;
 
+/// The most CPU time that counts for one session, in seconds; about twice the measured cost. Any more is other work.
+const MAX_PER_SESSION: f64 = 0.01;
+
 #[derive(Debug, Default)]
 pub(super) struct JoinCost {
     /// The latest measurements, newest first.
@@ -28,11 +31,13 @@ pub(super) struct Second {
 impl JoinCost {
     /// Adds a measurement, and returns the cores that joins have used in it: what exceeds the quietest second.
     pub(super) fn record(&mut self, latest: Second) -> f64 {
-        let has_joins = self.seconds.iter().take(JOIN_SECONDS).any(|earlier| earlier.sessions < latest.sessions);
+        let rises =
+            self.seconds.iter().take(JOIN_SECONDS).map(|earlier| latest.sessions.saturating_sub(earlier.sessions));
+        let joins = u32::try_from(rises.max().unwrap_or(0)).unwrap_or(u32::MAX);
         self.seconds.push_front(latest);
         self.seconds.truncate(WINDOW);
         let quietest = self.seconds.iter().map(|one| one.other_cores).fold(f64::INFINITY, f64::min);
-        if has_joins { latest.other_cores - quietest } else { 0.0 }
+        (latest.other_cores - quietest).min(f64::from(joins) * MAX_PER_SESSION)
     }
 }
 
@@ -47,13 +52,18 @@ mod tests {
 
     #[test]
     fn only_the_extra_time_while_sessions_rise_is_that_of_joins() {
-        let seconds = [(0.25, 10), (0.75, 10), (0.75, 12), (0.5, 12), (0.5, 12), (1.0, 8)];
+        let seconds = [(0.25, 10), (0.75, 10), (0.75, 90), (0.5, 90), (0.5, 90), (1.0, 8)];
         assert_eq!(costs(seconds), [0.0, 0.0, 0.5, 0.25, 0.0, 0.0]);
     }
 
     #[test]
+    fn a_few_joins_do_not_hide_other_work() {
+        assert_eq!(costs([(0.0, 10), (0.9, 11)]), [0.0, MAX_PER_SESSION]);
+    }
+
+    #[test]
     fn joins_that_never_end_count_as_load() {
-        let costs = costs((0..40).map(|second| (if second == 0 { 0.25 } else { 1.0 }, second)));
+        let costs = costs((0..40).map(|second| (if second == 0 { 0.25 } else { 1.0 }, 100 * second)));
         assert_eq!(costs[WINDOW - 1..=WINDOW], [0.75, 0.0]);
     }
 }
