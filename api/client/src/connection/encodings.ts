@@ -122,7 +122,7 @@ function bitrateOf(pixels: number, table: BitrateTable): number {
 
 /**
  * The encodings to negotiate. Camera encodings have three temporal layers, so that subscribers with little bandwidth
- * can get half the frame rate.
+ * can get half the frame rate, if the browser marks the layers (`node/media/adr/0002-layers.md`).
  */
 export function initialEncodings(source: SourceName, content: Content): Encoding[] {
   const encodings: Encoding[] = source === 'camera' ? RIDS.map((rid) => ({ rid, scalabilityMode: 'L1T3' })) : [{}];
