@@ -50,3 +50,19 @@ it('switches a running screen share between text and motion, within the limit of
   });
   sender.close();
 });
+
+it('applies a layer request that the browser has refused once', async () => {
+  vi.useFakeTimers();
+  const sender = new Sender(
+    new FakePeerConnection() as unknown as RTCPeerConnection,
+    'camera',
+    undefined,
+    {} as MediaStream,
+  );
+  const setParameters = vi.spyOn(sender.transceiver.sender, 'setParameters').mockRejectedValueOnce(new Error('stale'));
+  sender.requestLayers({ rids: ['l'], bitrates: [] });
+  await vi.advanceTimersByTimeAsync(3000);
+  expect(setParameters).toHaveBeenCalledTimes(2);
+  expect(setParameters.mock.lastCall?.[0].encodings.map(({ active }) => active)).toEqual([true, false, false]);
+  sender.close();
+});

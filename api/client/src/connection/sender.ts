@@ -28,6 +28,7 @@ export class Sender {
   #request: LayerRequest | undefined;
   /** The content for which the encodings were chosen. */
   #content = DEFAULT_CONTENT;
+  #hasFailed = false;
 
   constructor(
     pc: RTCPeerConnection,
@@ -84,7 +85,7 @@ export class Sender {
     const [now, before] = [this.#currentContent(), this.#content].map((content) =>
       JSON.stringify([layersOf(this.source, content, Infinity), screenDegradation(content)]),
     );
-    if (now !== before) this.#updates.push();
+    if (now !== before || this.#hasFailed) this.#updates.push();
   }
 
   async #update(): Promise<void> {
@@ -101,8 +102,10 @@ export class Sender {
       if (this.source === 'screen') parameters.degradationPreference = screenDegradation(content);
       await sender.setParameters(parameters);
       this.#content = content;
+      this.#hasFailed = false;
     } catch {
-      // The connection was closed or renegotiated in the meantime. The next check applies any new content.
+      // The connection was closed or renegotiated in the meantime. The node does not repeat its request, so the next check does.
+      this.#hasFailed = true;
     }
   }
 }
