@@ -1,7 +1,6 @@
-//! A campus on three nodes with default settings: a rush into one lecture, a change of classes, and the cost of a class.
+//! A campus on three nodes with default settings: a rush into one lecture, and a change of classes.
 
 mod change;
-mod classes;
 mod rush;
 
 use std::path::PathBuf;
@@ -22,9 +21,9 @@ pub(crate) struct Campus {
     #[arg(long, default_value = ".run/bench")]
     folder: PathBuf,
     /// What to measure.
-    #[arg(long, value_delimiter = ',', default_value = "rush,change,classes")]
+    #[arg(long, value_delimiter = ',', default_value = "rush,change")]
     parts: Vec<Part>,
-    /// The number of students in `rush` and `change`.
+    /// The number of students.
     #[arg(long, default_value_t = 3_000, value_parser = clap::value_parser!(u32).range(1_000..=9_000))]
     students: u32,
     /// The percentage of them who behave like Plenary 0.4's library: they get the whole roster, and know no queue.
@@ -36,7 +35,6 @@ pub(crate) struct Campus {
 enum Part {
     Rush,
     Change,
-    Classes,
 }
 
 impl Campus {
@@ -46,7 +44,6 @@ impl Campus {
             let figures = match part {
                 Part::Rush => self.rush().await?,
                 Part::Change => self.change().await?,
-                Part::Classes => classes::measure().await?,
             };
             journal.write(&figures)?;
             say(format!("\n| {part:?} | |\n|---|--:|"));
