@@ -28,7 +28,7 @@ WORKLOADS = {
 }
 # `join` has too little media to measure its cost.
 COST_WORKLOADS = ["camera", "rooms", "voices", "seminar"]
-# This many times the rooms of each are about as much as the clients' core can receive.
+# This many times the rooms of each use about half of the clients' core on an EPYC. More would distort the delays.
 HIGH_LOAD = 4
 HIGH_WORKLOADS = [f"{name}-high" for name in COST_WORKLOADS]
 for high, (title, flags) in zip(HIGH_WORKLOADS, map(WORKLOADS.__getitem__, COST_WORKLOADS), strict=True):

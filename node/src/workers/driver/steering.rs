@@ -40,7 +40,7 @@ const FIREFOX_OPUS: (u32, u32) = (109, 500);
 /// The version bits of RTP and RTCP, in their first two bytes.
 const RTP: u32 = 0x8000;
 
-/// RTCP's format 15 and packet type 205. Browsers send this message in a datagram of its own.
+/// RTCP's format 15 and packet type 205. libwebrtc sends this message in a datagram of its own.
 const TRANSPORT_FEEDBACK: u32 = 0x0fcd;
 
 /// The positions of the program's results.

@@ -57,7 +57,7 @@ pub struct WorkerGauges {
     /// Like `load_percent`, but without offers and handshakes. They yield to media, so they can't overload a worker.
     /// It is 100 while the worker holds back video.
     pub media_percent: AtomicU8,
-    /// The CPU time per second, without offers and handshakes. The durations of turns include waits for a CPU.
+    /// The CPU time per second, without offers and handshakes. Unlike `media_percent`, it excludes waits for a CPU.
     pub(crate) media_cpu_micros: AtomicU32,
     /// The total duration of all turns in microseconds.
     pub busy_micros: AtomicU64,

@@ -207,7 +207,7 @@ fn bind(config: &Media, worker: u16) -> Result<Vec<BoundSocket>, SocketError> {
     sockets.collect()
 }
 
-/// A worker reads its sockets in order, so those for speech come first.
+/// A worker reads its sockets in order, so those for speech come first. Its poll relies on those for feedback being last.
 fn with_split_sockets(sockets: Vec<BoundSocket>) -> Arc<[BoundSocket]> {
     let warn = |error: &io::Error| tracing::warn!(%error, "speech has to share its receive buffer with video");
     let others = sockets.iter().filter_map(|socket| socket.split().inspect_err(warn).ok());

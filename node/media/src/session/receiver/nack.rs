@@ -40,7 +40,7 @@ impl Repair {
         if is_hidden { round_trip.saturating_sub(MIN_INTERVAL / 4) } else { Duration::ZERO }
     }
 
-    /// The time until the next request. libwebrtc resends a packet at most once per round trip and ignores other
+    /// The time until the next request. libwebrtc resends a packet at most once per reported round trip and ignores other
     /// requests, so extra ones cost little and make up for lost ones. Other publishers answer every request.
     fn interval(self, requests: u8, round_trip: Duration, random_loss: &RandomLoss) -> Duration {
         let interval = match (self, requests) {

@@ -13,6 +13,7 @@ const MIN_PACKETS: u32 = 40;
 const MAX_PERIOD: u32 = 1_500_000;
 /// Publishers tolerate less loss than this.
 const MIN_LOSS: f64 = 0.05;
+/// With less loss, retransmissions are rarely lost. With more, sending each one twice would leave too little for video.
 const MODERATE_LOSS: Range<f64> = 0.03..0.16;
 /// A higher mean loss always counts as congestion.
 const MAX_LOSS: f64 = 0.45;
