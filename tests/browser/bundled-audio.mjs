@@ -1,5 +1,4 @@
 // Listeners of a lecture get two audio frames per packet, until they get the floor. Encrypted lectures are unchanged.
-import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { basename, dirname } from 'node:path';

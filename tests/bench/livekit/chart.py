@@ -108,8 +108,8 @@ def draw_chart(comparison: Comparison, calls: list[Row]) -> str:
     lefts = [MARGIN + index * (PANEL_WIDTH + PANEL_GAP) for index in range(len(panels))]
     title = "Plenary and LiveKit’s server, side by side"
     notes = [
-        "Lower is better. CPU time and memory: the same load from LiveKit’s Go SDK, against LiveKit’s better setting.",
-        f"Frozen video: Plenary’s web client against LiveKit’s JavaScript SDK. Medians on {comparison.machine}.",
+        f"CPU time and memory: the same load from LiveKit’s Go SDK on {comparison.machine}, against its better setting.",
+        "Frozen video: Plenary’s web client against LiveKit’s JavaScript SDK, in a separate run. Lower is better.",
     ]
     elements = [
         f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{HEIGHT}" viewBox="0 0 {WIDTH} {HEIGHT}"'

@@ -149,9 +149,9 @@ fn a_tap_gets_av1_only_if_it_accepts_that() {
 
 /// The latest limits of the codecs that the teacher sends, in bit/s.
 fn limits(world: &mut World) -> Vec<u32> {
-    let latest = world.client(TEACHER).events.iter().rev().find_map(|(_, event)| match event {
-        SessionEvent::Layers { source: Source::Screen, bitrates, .. } => Some(bitrates.clone()),
-        _ => None,
+    let latest = world.client(TEACHER).events.iter().rev().find_map(|(_, event)| {
+        let SessionEvent::Layers { source: Source::Screen, bitrates, .. } = event else { return None };
+        Some(bitrates.clone())
     });
     latest.unwrap()
 }
