@@ -233,8 +233,9 @@ mod tests {
 
     #[test]
     fn a_screen_that_changes_its_codec_stays_one_share() {
-        let (vp8, av1) = (Codec::Vp8, Codec::Av1);
-        let sent = [(1, vp8, 0..2), (1, av1, 2..10), (1, vp8, 10..20), (1, av1, 20..30), (2, vp8, 16..24)];
+        // VP9 stands for AV1, whose track would need a real sequence header.
+        let (vp8, vp9) = (Codec::Vp8, Codec::Vp9);
+        let sent = [(1, vp8, 0..2), (1, vp9, 2..10), (1, vp8, 10..20), (1, vp9, 20..30), (2, vp8, 16..24)];
         let frames = sent.into_iter().flat_map(|(who, codec, seconds)| {
             let times = (seconds.start * 1_000..seconds.end * 1_000).step_by(100);
             times.map(move |ms: u64| {
@@ -249,7 +250,7 @@ mod tests {
             ((scene.span.start_ms + 500) / 1_000, participant.uuid().as_u128(), index.tracks()[number].codec())
         };
         let screens = Vec::from_iter(scenes(&index).into_iter().map(screen));
-        assert_eq!(screens, [(0, 1, vp8), (2, 1, av1), (10, 1, vp8), (16, 2, vp8), (24, 1, av1)]);
+        assert_eq!(screens, [(0, 1, vp8), (2, 1, vp9), (10, 1, vp8), (16, 2, vp8), (24, 1, vp9)]);
         assert_eq!(Vec::from_iter(index.screens().iter().map(|chapter| chapter.span.start_ms)), [0, 16_000]);
     }
 
