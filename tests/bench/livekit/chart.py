@@ -108,7 +108,7 @@ def draw_chart(comparison: Comparison, calls: list[Row]) -> str:
     lefts = [MARGIN + index * (PANEL_WIDTH + PANEL_GAP) for index in range(len(panels))]
     title = "Plenary and LiveKit’s server, side by side"
     notes = [
-        f"CPU time and memory: the same load from LiveKit’s Go SDK on {comparison.machine}, against its better setting.",
+        f"CPU time and memory: one load from LiveKit’s Go SDK on {comparison.machine}, against its better setting.",
         "Frozen video: Plenary’s web client against LiveKit’s JavaScript SDK, in a separate run. Lower is better.",
     ]
     elements = [
