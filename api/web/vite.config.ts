@@ -95,6 +95,8 @@ export default defineConfig({
     chunkSizeWarningLimit: 1_200,
     rollupOptions: {
       input: ['index.html', 'docs.html'],
+      // Otherwise, every user of a reactive set would also load the reactive URLs.
+      treeshake: { moduleSideEffects: [{ test: /\/svelte\/src\/reactivity\/url/u, sideEffects: false }] },
       output: {
         codeSplitting: { groups: [firstLoad, smallParts, portalTexts] },
         chunkFileNames: ({ name }) => (NAMED_CHUNKS.has(name) ? 'assets/[name]-[hash].js' : 'assets/[hash:7].js'),
