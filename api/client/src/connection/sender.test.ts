@@ -5,14 +5,12 @@ import { Sender } from './sender';
 
 afterEach(() => void vi.useRealTimers());
 
+const cameraSender = (): Sender =>
+  new Sender(new FakePeerConnection() as unknown as RTCPeerConnection, 'camera', undefined, {} as MediaStream);
+
 it('follows the size of the camera, also on a connection that was prepared without one', async () => {
   vi.useFakeTimers();
-  const sender = new Sender(
-    new FakePeerConnection() as unknown as RTCPeerConnection,
-    'camera',
-    undefined,
-    {} as MediaStream,
-  );
+  const sender = cameraSender();
   const sent = (): unknown[] =>
     sender.transceiver.sender
       .getParameters()
@@ -53,12 +51,7 @@ it('switches a running screen share between text and motion, within the limit of
 
 it('applies a layer request that the browser has refused once', async () => {
   vi.useFakeTimers();
-  const sender = new Sender(
-    new FakePeerConnection() as unknown as RTCPeerConnection,
-    'camera',
-    undefined,
-    {} as MediaStream,
-  );
+  const sender = cameraSender();
   const setParameters = vi.spyOn(sender.transceiver.sender, 'setParameters').mockRejectedValueOnce(new Error('stale'));
   sender.requestLayers({ rids: ['l'], bitrates: [] });
   await vi.advanceTimersByTimeAsync(3000);
