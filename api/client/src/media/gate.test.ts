@@ -197,6 +197,14 @@ it('drops a full queue, reports it, and announces the next participant', () => {
   expect(log()).toEqual(['1@600000']);
 });
 
+it('keeps a key frame that arrives long after frames that lack theirs', () => {
+  const { gate, receive, log } = setup();
+  receive(ADA, 0);
+  receive(ADA, 900_000, true);
+  gate.admit(ADA);
+  expect(log()).toEqual(['change to 1 at 900000', '1@900000']);
+});
+
 interface SentFrame {
   csrc: number;
   /** The number of participant switches before this frame. */

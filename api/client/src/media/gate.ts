@@ -89,10 +89,14 @@ export class FrameGate<F> {
       this.events.forward(received.frame);
       return;
     }
-    this.#queue.push({ ...received, csrc, time });
     const first = this.#queue[0];
-    if (first !== undefined && time >= first.time + MAX_QUEUE) this.#overflow();
-    else this.#announceNext();
+    if (first !== undefined && time >= first.time + MAX_QUEUE) {
+      this.#dropQueue();
+      // A key frame needs none of the dropped frames, and on a narrow link the next one is seconds away.
+      if (!received.key) return this.events.overflow();
+    }
+    this.#queue.push({ ...received, csrc, time });
+    this.#announceNext();
   }
 
   /** Releases this participant's frames. Does nothing if a different participant is next in the queue. */
@@ -146,12 +150,11 @@ export class FrameGate<F> {
     }
   }
 
-  /** Drops the queue. The next participant is announced even if they were already admitted before. */
-  #overflow(): void {
+  /** The next participant is announced even if they were already admitted before. */
+  #dropQueue(): void {
     this.#queue = [];
     this.#admitted = undefined;
     this.#announced = undefined;
-    this.events.overflow();
   }
 }
 
