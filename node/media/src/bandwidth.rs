@@ -138,6 +138,7 @@ pub struct Estimator {
     totals: (u64, u64),
     loss: Loss,
     spare: Spare,
+    sent_bytes: u64,
     /// When the last feedback arrived.
     reported: Option<Instant>,
 }
@@ -180,6 +181,7 @@ impl Estimator {
             totals: (0, 0),
             loss: Loss::default(),
             spare: Spare::default(),
+            sent_bytes: 0,
             reported: None,
         }
     }
@@ -200,6 +202,7 @@ impl Estimator {
         let at = low_half(self.micros(now));
         let bytes = u16::try_from(bytes).unwrap_or(u16::MAX);
         self.spare.handle_sent(bytes);
+        self.sent_bytes += u64::from(bytes);
         self.sent.push_back(Sent { at, bytes, status: Status::Unreported });
     }
 
@@ -281,6 +284,11 @@ impl Estimator {
     #[must_use]
     pub const fn sent(&self) -> u64 {
         self.next
+    }
+
+    /// The total size of those packets.
+    pub(crate) const fn sent_bytes(&self) -> u64 {
+        self.sent_bytes
     }
 
     /// Whether the client has sent any feedback.

@@ -39,6 +39,7 @@ mod key;
 mod liveness;
 mod opaque_data;
 mod output;
+mod pacer;
 mod paths;
 mod prompt;
 mod receiver;
@@ -61,6 +62,7 @@ pub(crate) use key::{SessionKey, Sessions};
 use liveness::Liveness;
 use opaque_data::OpaqueChannels;
 pub(crate) use output::{Delivery, SessionOutput};
+use pacer::Pacer;
 use paths::Checks;
 pub(crate) use receiver::Cap;
 use receiver::Receiver;
@@ -126,6 +128,7 @@ pub(crate) struct Session {
     receiver: Receiver,
     ingress: Ingress,
     queued: Vec<Queued>,
+    pacer: Pacer,
     egress: Egress,
     channels: Channels,
     /// Set if the client's data channels carry opaque packets. `channels` then only queues them.
@@ -198,6 +201,7 @@ impl Session {
             receiver: Receiver::new(now, crate::rtp::low_32(seed)),
             ingress: Ingress::new(now, epoch),
             queued: Vec::new(),
+            pacer: Pacer::default(),
             egress: Egress::new(now, wallclock),
             channels: Channels::default(),
             opaque: None,
@@ -354,6 +358,7 @@ impl Session {
         self.switching_changed = true;
         if to.is_none() {
             self.changes.extend(slot.announce(None));
+            self.pacer.clear(index);
             if let Some(stream) = &mut slot.stream {
                 stream.forget();
             }
@@ -369,6 +374,7 @@ impl Session {
         packet: &Packet,
     ) -> Delivery {
         tracing::trace!(session = %self.id, index, ?layer, sequence = packet.sequence, "packet for a slot");
+        let is_paced = self.is_paced(layer.track);
         let Some(slot) = self.slots.get_mut(index) else { return Delivery::Dropped };
         let Some(stream) = slot.stream.as_mut() else { return Delivery::Dropped };
         if !stream.active {
@@ -383,9 +389,15 @@ impl Session {
         };
         let csrc = slot::csrc(participant);
         let is_video = slot.kind == MediaKind::Video;
-        // Audio takes held video along, and can then be the short last datagram of its train.
-        if (is_video || self.held_until.is_some()) && self.opener.is_some() {
-            self.queued.push(Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() });
+        if rewritten.first_of_source {
+            self.pacer.clear(index);
+        }
+        let queued = || Queued { slot: index, header: rewritten, format, csrc, packet: packet.clone() };
+        if is_paced {
+            self.pacer.push(now, queued(), self.egress.sent_bytes());
+        } else if (is_video || self.held_until.is_some()) && self.opener.is_some() {
+            // Audio takes held video along, and can then be the short last datagram of its train.
+            self.queued.push(queued());
             let can_wait = is_video && self.queued.len() < MAX_HELD_PACKETS && !rewritten.first_of_layer;
             if let Some(hold) = self.video_hold.filter(|_| can_wait) {
                 return Delivery::Held(hold);

@@ -3,7 +3,7 @@
 //! [`Sfu::handle_input`] forwards packets immediately: when it returns, a packet is in the queues of its subscribers.
 //! Sending happens in [`Sfu::poll_output`], which reconciles shards and then flushes one session at a time. A driver may
 //! therefore pass in a whole batch of datagrams before it drains the outputs, and each subscriber's packets leave together.
-//! Only the packets of a large grid or a listener can wait longer, for the next audio packet or a timeout.
+//! Only the packets of a large grid, a listener or a paced screen can wait longer, for the next audio packet or a timeout.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Instant;

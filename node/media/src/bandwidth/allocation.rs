@@ -28,6 +28,7 @@ pub struct PathCapacity {
 
 /// A client's subscription to a video track.
 #[derive(Debug, Clone, Copy, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Subscription<'a> {
     /// The displayed size.
     pub wanted: Size,
@@ -41,6 +42,8 @@ pub struct Subscription<'a> {
     pub paused: bool,
     /// Whether the worker can afford only the cheapest layer.
     pub is_reduced: bool,
+    /// Whether the track waits for free bandwidth, so that it need not be paused.
+    pub is_paced: bool,
 }
 
 /// The result of [`allocate`].
@@ -225,7 +228,9 @@ fn pause(
     let mut has_video = false;
     for (at, ladder) in ladders.iter().enumerate() {
         let rate = ladder.rate(0);
-        let fits = if is_sent(at) {
+        let fits = if subscriptions[at].is_paced {
+            true
+        } else if is_sent(at) {
             rate <= room || !(stuck || came || is_queueing && has_video)
         } else {
             path.queue.allows_more() && rate * HEADROOM <= room
@@ -237,7 +242,7 @@ fn pause(
     }
     if stuck && (0..paused.len()).all(|at| paused[at] != is_sent(at)) {
         // The estimate must be too high, because the queue does not drain.
-        if let Some(last) = paused.iter().rposition(|paused| !paused) {
+        if let Some(last) = (0..paused.len()).rfind(|at| !paused[*at] && !subscriptions[*at].is_paced) {
             paused[last] = true;
         }
     }
@@ -298,6 +303,7 @@ mod tests {
             current,
             is_new,
             paused: false,
+            is_paced: false,
             is_reduced: false,
         }
     }
@@ -437,6 +443,17 @@ mod tests {
             [Some(0), Some(0)],
             "all get their cheapest layer first"
         );
+    }
+
+    #[test]
+    fn a_paced_track_is_not_paused_but_the_others_are() {
+        let camera = shown(640, 360, Some(0));
+        let screen = Subscription { is_paced: true, ..camera };
+        for available in [100_000.0, 9_000_000.0] {
+            let stuck = Some(PathCapacity { available, queue: Queue::Stuck });
+            assert_eq!(layers_or_none(stuck, &[camera, screen]), [None, Some(0)]);
+            assert_eq!(layers_or_none(stuck, &[screen]), [Some(0)]);
+        }
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use plenary_model::{MediaKind, TrackId};
 
 use super::{Session, Stream};
+use crate::bandwidth::Queue;
 use crate::bandwidth::allocation::PathCapacity;
 
 /// The bitrate of one audio track, with headers, in bit/s.
@@ -21,8 +22,8 @@ impl Session {
         let mut streams = self.slots.iter().filter_map(|slot| slot.stream.as_ref());
         let path_capacity = streams.any(Stream::is_numbered).then(|| self.egress.path_capacity(now)).flatten();
         path_capacity.map(|path_capacity| PathCapacity {
-            available: path_capacity.available - self.extra_audio_bitrate(),
-            ..path_capacity
+            available: path_capacity.available - self.extra_audio_bitrate() - self.pacer.backlog_bitrate(now),
+            queue: if self.pacer.is_behind(now) { Queue::Stuck } else { path_capacity.queue },
         })
     }
 

@@ -97,7 +97,7 @@ impl Session {
                 self.ingress.handle_report(now, mid, rid, info);
             }
         }
-        self.egress.handle_rtcp(now, compound, &mut self.slots, outputs);
+        self.egress.handle_rtcp(now, compound, &mut self.slots, &self.pacer, outputs);
         outputs.extend(self.take_bandwidth_drop().then_some(SessionOutput::BandwidthDropped));
         self.egress.take(outputs);
         Some(())
@@ -107,9 +107,11 @@ impl Session {
     /// session's timer has to fire; an earlier timer has to be kept.
     pub(crate) fn flush(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) -> Instant {
         self.send_queued(now);
+        self.send_paced(now);
         if std::mem::replace(&mut self.dirty, Dirty::No) == Dirty::Media {
             self.egress.take(outputs);
-            return self.egress.poll_timeout();
+            let due = self.egress.poll_timeout();
+            return self.pacer.poll_timeout().map_or(due, |at| due.min(at));
         }
         if self.sends() && self.egress.poll_timeout() <= now {
             self.egress.handle_timeout(now, &mut self.slots);
@@ -172,6 +174,7 @@ impl Session {
         let due = self.liveness.poll_timeout().map_or(self.due, |at| at.min(self.due));
         let due = self.channels.poll_timeout().map_or(due, |at| due.min(at));
         let due = self.receiver.poll_timeout().map_or(due, |at| due.min(at));
+        let due = self.pacer.poll_timeout().map_or(due, |at| due.min(at));
         if self.sends() { due.min(self.egress.poll_timeout()) } else { due }
     }
 

@@ -28,6 +28,7 @@ use plenary_model::MediaKind;
 use str0m::ice::StunMessage;
 
 use super::SessionOutput;
+use super::pacer::Pacer;
 use super::sdp::formats::PayloadFormat;
 use super::slot::Slot;
 use crate::bandwidth::allocation::PathCapacity;
@@ -76,6 +77,8 @@ pub(super) struct Egress {
     pending_rrtr: Option<(u32, u32, Instant)>,
     /// See [`rtcp::TransportFeedback::skipped`].
     next_feedback: Option<(u8, u16)>,
+    /// Whether the path's queue has ever overflowed.
+    pub(super) has_overflowed: bool,
 }
 
 impl Egress {
@@ -93,6 +96,7 @@ impl Egress {
             limit: FeedbackLimit::default(),
             pending_rrtr: None,
             next_feedback: None,
+            has_overflowed: false,
         }
     }
 
@@ -139,6 +143,10 @@ impl Egress {
     /// The estimated available bandwidth in bit/s; a default until the client's first report.
     pub(super) const fn estimate(&self) -> f64 {
         self.out.estimator.estimate()
+    }
+
+    pub(super) const fn sent_bytes(&self) -> u64 {
+        self.out.estimator.sent_bytes()
     }
 
     /// The bitrate of redundant audio in bit/s.
@@ -214,6 +222,7 @@ impl Egress {
         now: Instant,
         compound: &[u8],
         slots: &mut [Slot],
+        pacer: &Pacer,
         outputs: &mut Vec<SessionOutput>,
     ) {
         let Self {
@@ -226,6 +235,7 @@ impl Egress {
             limit,
             pending_rrtr,
             next_feedback,
+            has_overflowed,
             ..
         } = self
         else {
@@ -264,7 +274,7 @@ impl Egress {
             Feedback::Keyframe { ssrc } => {
                 let Some((index, stream)) = find_stream(slots, ssrc) else { return };
                 stream.counts.keyframes_wanted += 1;
-                outputs.push(SessionOutput::KeyframeRequested(index));
+                outputs.extend((!pacer.has_keyframe(now, index)).then_some(SessionOutput::KeyframeRequested(index)));
             }
             Feedback::Transport(feedback) => {
                 let round_trip = round_trip.unwrap_or(DEFAULT_ROUND_TRIP);
@@ -274,6 +284,7 @@ impl Egress {
                     None => out.estimator.handle_feedback(now, round_trip, reported),
                 }
                 audio.handle_feedback(now, &out.estimator);
+                *has_overflowed |= out.estimator.overload_delay(now).is_some();
             }
             Feedback::Reference { ssrc, time } => *pending_rrtr = Some((ssrc, time, now)),
         });

@@ -6,7 +6,7 @@
 //!
 //! **Invariant:** a track keeps its slot for as long as it is wanted.
 
-use plenary_model::{MediaKind, TrackId};
+use plenary_model::{MediaKind, Source, TrackId};
 
 /// The number of audio slots in every pool.
 pub(crate) const AUDIO_SLOTS: usize = 3;
@@ -134,16 +134,26 @@ impl SlotTable {
         });
     }
 
-    /// Places the remaining tracks so that as many slot pairs as possible stay free.
+    /// Places the remaining tracks so that as many slot pairs as possible stay free. A screen can be seconds late
+    /// (`pacer`), so it does not share a pair with a voice, which browsers would delay to match.
     fn place_singles(&mut self, new_audio: &[TrackId], new_video: &[TrackId]) {
         let pairs = self.audio.len().min(self.video.len());
+        let is_screen = |track: &TrackId| track.source.first() == Source::Screen;
         for track in new_audio {
-            let taken = |index: &usize| self.video.get(*index).is_none_or(Option::is_some);
-            place(&mut self.audio, *track, taken);
+            let rank = |index: usize| match self.video.get(index) {
+                Some(Some(video)) if is_screen(video) => 2,
+                Some(None) => 1,
+                Some(Some(_)) | None => 0,
+            };
+            place(&mut self.audio, *track, rank);
         }
         for track in new_video {
-            let unpaired = |index: &usize| *index >= pairs || self.audio[*index].is_some();
-            place(&mut self.video, *track, unpaired);
+            let rank = |index: usize| match (index < pairs).then(|| self.audio[index]) {
+                Some(Some(_)) if is_screen(track) => 2,
+                Some(None) => 1,
+                Some(Some(_)) | None => 0,
+            };
+            place(&mut self.video, *track, rank);
         }
     }
 
@@ -204,18 +214,15 @@ fn join(track: TrackId, partners: &[Option<TrackId>], slots: &mut [Option<TrackI
     }
 }
 
-/// Places a track in a free slot, a preferred one if possible. The caller makes sure that a slot is free.
-fn place(slots: &mut [Option<TrackId>], track: TrackId, preferred: impl Fn(&usize) -> bool) {
-    let free = |slots: &[Option<TrackId>], index: &usize| slots[*index].is_none();
-    let best = (0..slots.len()).find(|index| free(slots, index) && preferred(index));
-    if let Some(index) = best.or_else(|| (0..slots.len()).find(|index| free(slots, index))) {
+/// Puts a track into the first free slot of the lowest rank.
+fn place(slots: &mut [Option<TrackId>], track: TrackId, rank: impl Fn(usize) -> u8) {
+    if let Some(index) = (0..slots.len()).filter(|index| slots[*index].is_none()).min_by_key(|index| rank(*index)) {
         slots[index] = Some(track);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use plenary_model::Source;
     use proptest::prelude::*;
 
     use super::*;
@@ -249,6 +256,18 @@ mod tests {
         let moves = table.assign(&[microphone(2), microphone(1)], &[camera(2)]);
         let slot = SlotIndex { kind: MediaKind::Video, index: index(&table, microphone(2)) };
         assert_eq!(moves, [SlotMove { slot, to: Some(camera(2)) }]);
+    }
+
+    #[test]
+    fn a_screen_is_not_synchronised_with_a_voice() {
+        let screen = track(1, Source::Screen);
+        let mut table = SlotTable::new(3, 4);
+        table.assign(&[microphone(1)], &[screen]);
+        assert_eq!(index(&table, screen), 3);
+        let mut table = SlotTable::new(3, 4);
+        table.assign(&[], &[camera(2), screen]);
+        table.assign(&[microphone(1)], &[camera(2), screen]);
+        assert_ne!(index(&table, microphone(1)), index(&table, screen));
     }
 
     #[test]

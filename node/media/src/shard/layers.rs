@@ -190,7 +190,10 @@ impl Shard {
             }
             let forwarder = &session.slots[index].forwarder;
             let is_new = forwarder.current().is_none_or(|shown| shown.track != *id);
-            let (first, shapes) = layers_for(&track.shapes, !is_new, |codec| session.accepts_alternative(codec));
+            let paused = session.was_paused(context.now, *id);
+            // A paused screen has to resume in its cheaper codec, even if that is dormant.
+            let (first, shapes) =
+                layers_for(&track.shapes, !is_new || paused, |codec| session.accepts_alternative(codec));
             let target = forwarder.target().filter(|target| target.track == *id);
             let current = target.and_then(|target| target.layer.checked_sub(first));
             slot_indices.push((index, *id, first));
@@ -201,8 +204,9 @@ impl Shard {
                     .filter(|layer| usize::from(*layer) < shapes.len().max(1))
                     .map(|layer| LayerSelection { layer, max_temporal: forwarder.max_temporal() }),
                 is_new,
-                paused: session.was_paused(context.now, *id),
+                paused,
                 is_reduced,
+                is_paced: !is_new && session.can_pace(context.now, *id),
             });
         }
         let path_capacity = session.path_capacity(context.now);

@@ -34,6 +34,8 @@ mod messages;
 #[cfg(test)]
 mod offers;
 #[cfg(test)]
+mod pacing;
+#[cfg(test)]
 mod quality;
 #[cfg(test)]
 mod relay;

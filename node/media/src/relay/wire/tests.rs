@@ -89,6 +89,7 @@ fn a_shape_names_its_alternative_codec() {
         let (frame, mut bytes) =
             (Frame::Shapes { room: room(), track: track(Source::Screen), shapes: shapes.into() }, Vec::new());
         encode(&frame, &mut bytes);
+        assert_eq!(bytes.last(), Some(&(0x40 | u8::from(active))));
         assert_eq!(decode(&bytes, Instant::now()), Ok(frame));
     }
 }

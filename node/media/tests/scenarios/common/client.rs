@@ -85,6 +85,8 @@ pub(crate) struct Client {
     /// The bitrate of the latest REMB.
     pub(crate) cap: Option<u64>,
     pub(crate) keyframes_sent: usize,
+    /// How many more packets than usual the next video frame has.
+    pub(crate) extra_packets: usize,
     pub(crate) published_bytes: usize,
     pub(crate) packets_sent: u32,
     /// The arrival time, the slot and the RTP timestamp of each sender report.
@@ -145,6 +147,7 @@ impl Client {
             keyframe_requests: 0,
             cap: None,
             keyframes_sent: 0,
+            extra_packets: 0,
             published_bytes: 0,
             packets_sent: 0,
             reports: Vec::new(),
@@ -415,7 +418,8 @@ impl Client {
             std::mem::take(&mut publisher.keyframe) || self.encoder.is_some() && publisher.frame.is_multiple_of(60);
         self.keyframes_sent += usize::from(keyframe);
         let [high, low] = u16::try_from(publisher.frame % 0x8000).unwrap().to_be_bytes();
-        for packet in 0..VIDEO_PACKETS {
+        let packets = VIDEO_PACKETS + std::mem::take(&mut self.extra_packets);
+        for packet in 0..packets {
             let start = if packet == 0 { 0x90 } else { 0x80 };
             let mut payload = vec![start, 0xe0, 0x80 | high, low, low, 0x20, u8::from(!keyframe), 0, 0];
             // RFC 6386 §9.1. Only video with a known size gets a bitrate limit.
@@ -430,7 +434,7 @@ impl Client {
             publisher.number += 1;
             let sequence = publisher.video_sequence.into();
             let write = RtpWrite::new(self.pt(self.camera), sequence, time, now, payload)
-                .marker(packet + 1 == VIDEO_PACKETS)
+                .marker(packet + 1 == packets)
                 .nackable(true);
             publisher.video_sequence += 1;
             self.write(self.camera, write, VIDEO_PAYLOAD + 12 + 8);
