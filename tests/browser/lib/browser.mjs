@@ -81,12 +81,12 @@ export async function eventually(what, page, condition, argument) {
 }
 
 /** Waits until `look` returns something. */
-export async function until(what, look) {
-  const deadline = Date.now() + WITHIN_MS;
+export async function until(what, look, withinMs = WITHIN_MS) {
+  const deadline = Date.now() + withinMs;
   for (;;) {
     const found = await look();
     if (found !== undefined && found !== false) return found;
-    assert.ok(Date.now() < deadline, `not in ${WITHIN_MS} ms: ${what}`);
+    assert.ok(Date.now() < deadline, `not in ${withinMs} ms: ${what}`);
     await sleep(100);
   }
 }

@@ -2,7 +2,7 @@
 import { until } from './browser.mjs';
 
 /** `text` is a full page that scrolls every two seconds. In `motion`, everything moves, and the top left has the frame's number. */
-const SCREEN = { width: 1280, height: 720, scrollMs: 2000, frameMs: { text: 200, motion: 50 }, bits: 8, square: 32 };
+export const SCREEN = { width: 1280, height: 720, scrollMs: 2000, frameMs: { text: 200, motion: 50 }, bits: 8, square: 32 };
 
 /** In the page: adds `window.screens`, and makes it share that content. */
 function install({ content, width, height, scrollMs, frameMs, bits, square }) {

@@ -93,6 +93,7 @@ const COLUMNS = {
     'packets/s': ({ received }) => sum(received, ({ pps }) => pps).toFixed(0),
     'screen, dB': ({ screen_db }) => screen_db?.toFixed(1) ?? '',
     'camera, dB': ({ camera_db }) => camera_db?.toFixed(1) ?? '',
+    'first picture, current page, s': ({ picture_s, current_s }) => (picture_s ? `${picture_s.toFixed(0)}, ${current_s.toFixed(0)}` : ''),
     "sender's cores": ({ sender_cores }) => sender_cores.toFixed(2),
     "receiver's cores": ({ receiver_cores }) => receiver_cores.toFixed(2),
   },

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { launch, until } from '../../lib/browser.mjs';
 import { launchFirefox } from '../../lib/firefox.mjs';
 import { median, sum } from '../../lib/numbers.mjs';
-import { withScreen } from '../../lib/screens.mjs';
+import { SCREEN, withScreen } from '../../lib/screens.mjs';
 import { limitBandwidth, removeLimit } from '../../lib/shape.mjs';
 import { clipFiles, clipFlags, PICTURE } from '../network/clips.mjs';
 import { readStats, stopDrawing, trackConnections } from '../network/page.mjs';
@@ -19,6 +19,9 @@ const SETTLE_MS = 12_000;
 /** A multiple of the screen's scrolling and of the camera's loop. */
 const WINDOW_MS = 12_000;
 const PSNR_SAMPLES = 3;
+const CATCH_UP_MS = 60_000;
+/** Another page of text has 12 dB. */
+const READABLE_DB = 25;
 /** What IPv4, UDP and SRTP add to an RTP packet. */
 const PACKET_OVERHEAD = 44;
 
@@ -50,6 +53,25 @@ async function pictureQuality(receiver, { screen }, clip) {
     await sleep(300);
   }
   return { camera_db: median(samples.camera), screen_db: median(samples.screen) };
+}
+
+/** The seconds from the start of a bandwidth limit until the screen moves again, and until it shows the current page. */
+async function catchUp(receiver) {
+  const start = Date.now();
+  const seconds = async (what, condition) => {
+    await until(what, condition, CATCH_UP_MS);
+    return (Date.now() - start) / 1000;
+  };
+  const frames = async () => {
+    const streams = JSON.parse(await receiver.evaluate(readStats, ['inbound-rtp']));
+    return sum(streams.filter(({ frameWidth }) => frameWidth >= SCREEN.width), ({ framesDecoded }) => framesDecoded);
+  };
+  // Frames that were on their way still arrive.
+  await sleep(1000);
+  const before = await frames();
+  const picture_s = await seconds('the screen has a new picture', async () => (await frames()) > before);
+  const isCurrent = async () => (await receiver.evaluate(() => window.screens.psnr(window.largestVideo(0)))) > READABLE_DB;
+  return { picture_s, current_s: await seconds('the screen shows the current page', isCurrent) };
 }
 
 /** The RTP streams that were in use between two samples. */
@@ -97,10 +119,12 @@ export async function measureBrowsers({ server, testbed, browserName, kind, know
   const pages = [];
   for (const [index, browser] of browsers.entries()) pages.push(await server.enter(browser, room, { ...kind, tiles: known.tiles, isSender: index === 0, prepare: prepare(index === 0) }));
   const [sender, receiver] = pages;
+  let narrow = {};
   if (kind.kbps) {
     await until('the receiver has video', () => receiver.evaluate(() => window.largestVideo(0) !== undefined));
     await limitBandwidth(receiver, { kbps: kind.kbps, queue: 40 * kind.kbps });
     cleanups.push(removeLimit);
+    narrow = await catchUp(receiver);
   }
   // The receiver has no camera, so the others have all but one.
   const others = Array.from({ length: kind.isLecture ? 0 : kind.people - 1 }, () => ({ room, sources: ['camera'] }));
@@ -117,5 +141,5 @@ export async function measureBrowsers({ server, testbed, browserName, kind, know
     await sleep(SETTLE_MS);
     figures = await observe(browsers, pages);
   }
-  return { figures: { ...figures, ...quality }, traffic: { captures, tiles } };
+  return { figures: { ...figures, ...quality, ...narrow }, traffic: { captures, tiles } };
 }
