@@ -178,7 +178,7 @@ mod tests {
 
     use super::*;
     use crate::session::sdp::formats::PayloadFormat;
-    use crate::testing::video;
+    use crate::testing::{start, video};
 
     const SLOT: usize = 2;
 
@@ -206,12 +206,12 @@ mod tests {
 
     #[test]
     fn a_burst_leaves_at_once_and_the_rest_at_the_bitrate() {
-        let (mut pacer, start) = (Pacer::default(), Instant::now() + BURST);
-        push(&mut pacer, start, SLOT, 0..10);
+        let (mut pacer, begin) = (Pacer::default(), start() + BURST);
+        push(&mut pacer, begin, SLOT, 0..10);
         let mut times = Vec::new();
-        let mut now = start;
+        let mut now = begin;
         while pacer.pop(now).is_some() {
-            times.push((now - start).as_millis());
+            times.push((now - begin).as_millis());
             pacer.handle_sent(now, 1_000 * times.len() as u64, 128_000.0);
             now = pacer.poll_timeout().map_or(now, |due| due.max(now));
         }
@@ -221,7 +221,7 @@ mod tests {
 
     #[test]
     fn a_keyframe_replaces_the_earlier_frames_of_its_slot() {
-        let (mut pacer, now) = (Pacer::default(), Instant::now());
+        let (mut pacer, now) = (Pacer::default(), start());
         push(&mut pacer, now, 0, 1..2);
         push(&mut pacer, now, SLOT, 0..20);
         // Its first packet was lost on the way to the node.
@@ -233,7 +233,7 @@ mod tests {
     #[test]
     fn a_keyframe_is_finished_only_if_it_is_well_under_way() {
         for (waited, expected) in [(BEHIND / 2, &[20][..]), (BEHIND * 2, &[1, 2, 3, 4, 5, 6, 7, 8, 9, 20])] {
-            let (mut pacer, now) = (Pacer::default(), Instant::now());
+            let (mut pacer, now) = (Pacer::default(), start());
             push(&mut pacer, now, SLOT, 0..20);
             pacer.pop(now).unwrap();
             push(&mut pacer, now + waited, SLOT, 20..21);
@@ -243,7 +243,7 @@ mod tests {
 
     #[test]
     fn frequent_keyframes_still_give_a_picture() {
-        let (mut pacer, now) = (Pacer::default(), Instant::now());
+        let (mut pacer, now) = (Pacer::default(), start());
         for first in [0, 20] {
             push(&mut pacer, now, SLOT, first..first + 20);
             assert_eq!(pacer.pop(now).unwrap().header.sequence, u64::from(first));
@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn no_keyframe_is_needed_until_the_last_one_has_had_time_to_arrive() {
-        let (mut pacer, now) = (Pacer::default(), Instant::now());
+        let (mut pacer, now) = (Pacer::default(), start());
         push(&mut pacer, now, SLOT, 0..20);
         let later = now + MAX_DELAY;
         assert!(pacer.has_keyframe(later, SLOT) && !pacer.has_keyframe(later, 0));
