@@ -88,14 +88,15 @@ impl CaptureClock {
             self.sources.push((of, SourceClock::default()));
             self.sources.len() - 1
         });
-        self.sources[at].1.handle_packet(now, arrival, rtp_time, clock_rate);
+        let media_time = media_nanos(rtp_time, clock_rate);
+        self.sources[at].1.handle_packet(now, arrival - media_time, rtp_time, clock_rate);
         self.follow(now);
         let clock = &self.sources[at].1;
         let zero = match (clock.zero, self.offset.value) {
             (Some(zero), Some(offset)) => zero + offset,
             (Some(_), None) | (None, _) => clock.arrivals.minimum().unwrap_or(arrival),
         };
-        clamp_capture(now, offset(self.origin, zero + media_nanos(rtp_time, clock_rate)))
+        clamp_capture(now, offset(self.origin, zero + media_time))
     }
 
     /// Whether sender reports have synchronised this layer with the others.
@@ -106,7 +107,7 @@ impl CaptureClock {
 
     /// Adjusts the publisher's offset to the minimum delay of all reports, and of all sources that are not muted.
     fn follow(&mut self, now: Instant) {
-        let is_valid = |(_, _, last)| now.saturating_duration_since(last) < VALID;
+        let is_valid = |(_, _, last): (u32, u64, Instant)| last == now || now < last + VALID;
         let of_source = |clock: &SourceClock| {
             Some(clock.arrivals.minimum().filter(|_| clock.newest.is_some_and(is_valid))? - clock.zero?)
         };
@@ -134,9 +135,9 @@ struct SourceClock {
 }
 
 impl SourceClock {
-    fn handle_packet(&mut self, now: Instant, arrival: i128, rtp_time: u64, clock_rate: u32) {
-        let observed = arrival - media_nanos(rtp_time, clock_rate);
-        let paused = self.newest.is_some_and(|(_, _, last)| now.saturating_duration_since(last) > PAUSE);
+    /// `observed` is the packet's arrival, extrapolated back to RTP timestamp 0.
+    fn handle_packet(&mut self, now: Instant, observed: i128, rtp_time: u64, clock_rate: u32) {
+        let paused = self.newest.is_some_and(|(_, _, last)| now > last + PAUSE);
         if let Some(minimum) = self.arrivals.minimum() {
             let stood_still = paused && observed - minimum > STEP;
             let leapt = minimum - observed > STEP;

@@ -22,7 +22,7 @@ const DRIFT_SLEW: i128 = 1_000_000;
 /// original step divided by this.
 const CATCH_UP: u64 = 16;
 
-const SECOND: i128 = 1_000_000_000;
+const SECOND: i64 = 1_000_000_000;
 
 /// The position of a track on the timeline.
 #[derive(Debug)]
@@ -68,8 +68,10 @@ impl Anchor {
         if apart.abs() > DISCONTINUITY {
             return false;
         }
-        let elapsed = nanos_between(self.checked, times.now).clamp(0, SECOND);
-        let most = (apart.abs() / DRIFT_SHARE + DRIFT_SLEW) * elapsed / SECOND;
+        let elapsed = nanos_between(self.checked, times.now).clamp(0, SECOND.into());
+        // Both factors are at most a second, and a 64-bit division is far cheaper.
+        let product = i64::try_from((apart.abs() / DRIFT_SHARE + DRIFT_SLEW) * elapsed).unwrap_or(i64::MAX);
+        let most = i128::from(product / SECOND);
         self.drift += apart.clamp(-most, most);
         self.checked = times.now;
         self.newest_rtp = times.rtp;

@@ -77,7 +77,12 @@ impl SlotTimeline {
     #[must_use]
     pub fn instant_at(&self, timestamp: u64) -> Instant {
         let ticks = i128::from(timestamp) - i128::from(self.base);
-        offset(self.epoch, ticks * NANOS / i128::from(self.kind.clock_rate()))
+        // A tick's nanoseconds as a reduced fraction. Decades then fit 64 bits, whose division is one instruction.
+        let (numerator, denominator) = match self.kind {
+            SlotKind::Audio => (62_500, 3),
+            SlotKind::Video => (100_000, 9),
+        };
+        offset(self.epoch, (i64::try_from(ticks * numerator).unwrap_or(i64::MAX) / denominator).into())
     }
 
     /// The 32 bits of an extended timestamp for the RTP header.

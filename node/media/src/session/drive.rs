@@ -107,7 +107,9 @@ impl Session {
     /// session's timer has to fire; an earlier timer has to be kept.
     pub(crate) fn flush(&mut self, now: Instant, outputs: &mut Vec<SessionOutput>) -> Instant {
         self.send_queued(now);
-        self.send_paced(now);
+        if self.egress.has_overflowed {
+            self.send_paced(now);
+        }
         if std::mem::replace(&mut self.dirty, Dirty::No) == Dirty::Media {
             self.egress.take(outputs);
             let due = self.egress.poll_timeout();

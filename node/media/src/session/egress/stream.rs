@@ -73,6 +73,8 @@ pub(crate) struct Stream {
     /// The last receiver report. Before the first one, the client may not know yet which m-line the stream belongs to.
     pub(crate) report: Option<ReportBlock>,
     mid: Mid,
+    /// `mid` as text, since `Mid` trims its padding on each access.
+    mid_text: Box<str>,
     extensions: Extensions,
     history: PacketCache<Sent>,
     pub(crate) raw_packets: RetransmissionBuffer,
@@ -114,6 +116,7 @@ impl Stream {
             counts: StreamCounts::default(),
             report: None,
             mid,
+            mid_text: Box::from(&*mid),
             extensions,
             history: PacketCache::default(),
             raw_packets: RetransmissionBuffer::default(),
@@ -174,7 +177,7 @@ impl Stream {
         // RFC 8843 §15.2: send the mid until the client has associated the stream with its m-line. Firefox then
         // drops other SSRCs until they carry the mid too, and reports don't show whether an RTX packet has arrived.
         if let Some(id) = mid.filter(|_| self.report.is_none() || fixed.ssrc != self.ssrc) {
-            header.extension(id, self.mid.as_bytes());
+            header.extension(id, self.mid_text.as_bytes());
         }
         header
     }
