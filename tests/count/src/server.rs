@@ -56,7 +56,10 @@ impl Server {
             seed: SEED,
             time: std::time::SystemTime::UNIX_EPOCH,
         };
-        Self { node, address, sfu: Sfu::new(now, settings, generate_certificate()), due: None }
+        let mut sfu = Sfu::new(now, settings, generate_certificate());
+        // Instructions matter on a busy worker, and that holds a grid's video.
+        sfu.handle_input(now, Input::HoldGrids(true)).expect("this input is never refused");
+        Self { node, address, sfu, due: None }
     }
 
     /// One iteration like the driver's: processes everything that arrived, then returns all output.
