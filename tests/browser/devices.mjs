@@ -29,8 +29,10 @@ const micStatus = (page, words) => page.getByTestId('mic-status').filter({ hasTe
 /** Waits until a page sends exactly these: the kinds of its enabled tracks, or their labels. */
 const sends = (page, expected, property = 'kind') =>
   eventually(`the page sends [${expected}]`, page, ([expected, property]) => {
-    const tracks = window.plenary.pc?.getSenders().flatMap(({ track }) => (track?.enabled ? track[property] : []));
-    return tracks?.join() === expected.join();
+    if (!window.plenary.pc) return false;
+    // A screen's track has a sender for each codec.
+    const tracks = new Set(window.plenary.pc.getSenders().map(({ track }) => track));
+    return [...tracks].flatMap((track) => (track?.enabled ? track[property] : [])).join() === expected.join();
   }, [expected, property]);
 
 async function openDevicesDialog(page) {
