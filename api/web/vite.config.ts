@@ -25,7 +25,7 @@ export const htmlMessages: Plugin = {
 
 /** Small modules that the call shares with other pages. As files of their own, they would hardly compress. */
 const SMALL_PARTS = [
-  'CaptionLines|EncryptionNote|GuestMark|IconButton|Section',
+  'GuestMark|IconButton',
   '(?:captions|moderation|quality|whiteboards)/en',
   'copier|dropped-files|folding|keep-focus|save-file|table-options|tones|words',
   'moderation/limit|participants/(?:guests|names)|rest/activity',

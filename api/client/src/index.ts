@@ -256,7 +256,8 @@ export { exportTrends, trends, type TrendsExport, type TrendsQuery } from './fea
 export type { TrendFigures, TrendInterval, TrendOrganiser, TrendPeriod, Trends } from './rest/generated';
 export type { RehearsalOptions } from './rest/rehearsal';
 export type { TableOptions } from './tables';
-export { Whiteboards, type WhiteboardsEvents } from './features/whiteboards/whiteboards';
+export { WhiteboardList, type WhiteboardsEvents } from './features/whiteboards/whiteboard-list';
+export { Whiteboards } from './features/whiteboards/whiteboards';
 export { isNewer, type WhiteboardElement } from './features/whiteboards/elements';
 export {
   OpenWhiteboard,

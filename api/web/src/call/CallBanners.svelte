@@ -2,9 +2,7 @@
   // The notices that need attention until they are resolved.
   import { canModerate } from '@plenary/client';
 
-  import HelpRequest from '../features/breakouts/HelpRequest.svelte';
   import MismatchBanner from '../features/encryption/MismatchBanner.svelte';
-  import HostPrompts from '../features/moderation/HostPrompts.svelte';
   import ConsentQuestion from '../features/recordings/ConsentQuestion.svelte';
   import BlockedSound from './BlockedSound.svelte';
   import type { Call } from './call.svelte';
@@ -44,16 +42,18 @@
 </div>
 {#if parts && canModerate(roster.self)}<parts.LeftOutWarning {call} />{/if}
 {#if parts}<parts.PlatformNotices {call} />{/if}
-<HostPrompts
-  {moderation}
-  {devices}
-  media={devices.media}
-  {roster}
-  {permissions}
-  showsPeople={call.openPanel === 'people'}
-  onshowpeople={() => (call.openPanel = 'people')}
-/>
-<HelpRequest {breakouts} {roster} />
-{#if parts}<parts.ScreenErrorBanner {devices} />{/if}
+{#if parts}
+  <parts.HostPrompts
+    {moderation}
+    {devices}
+    media={devices.media}
+    {roster}
+    {permissions}
+    showsPeople={call.openPanel === 'people'}
+    onshowpeople={() => (call.openPanel = 'people')}
+  />
+  <parts.HelpRequest {breakouts} {roster} />
+  <parts.ScreenErrorBanner {devices} />
+{/if}
 <MismatchBanner encryption={call.encryption} roster={call.roster} onopen={() => (call.openDialog = 'encryption')} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />

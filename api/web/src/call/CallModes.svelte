@@ -1,6 +1,5 @@
 <script lang="ts">
   // The notices of modes that last, such as a breakout room. The tiles keep their names and buttons clear of them.
-  import BreakoutBar from '../features/breakouts/BreakoutBar.svelte';
   import { toggleScreen } from './bar/actions';
   import type { Call } from './call.svelte';
   import { stageParts } from './stage/parts';
@@ -12,8 +11,8 @@
   const asksForConsent = $derived(call.recordings.asks || call.liveStream.asks);
 </script>
 
-<BreakoutBar {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
 {#if parts}
+  <parts.BreakoutBar {breakouts} {roster} onopen={() => (call.openPanel = 'breakouts')} />
   {#if devices.screen.video}<parts.SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
   <parts.AudioOnlyBanner {devices} />
   <parts.SoundBanner sound={call.sound} />

@@ -31,11 +31,9 @@
   import Stage from '../call/stage/Stage.svelte';
   import { StageLayout } from '../call/stage/stage-layout.svelte';
   import Subscriptions from '../call/stage/Subscriptions.svelte';
-  import CaptionOverlay from '../features/captions/CaptionOverlay.svelte';
   import { CHAT } from '../features/chat/chat.svelte';
   import FileDrop from '../features/chat/FileDrop.svelte';
   import { endAway } from '../features/participants/away';
-  import Reactions from '../features/reactions/Reactions.svelte';
   import RecordingIndicator from '../features/recordings/RecordingIndicator.svelte';
   import { mayAddSlides } from '../features/whiteboards/decks';
   import { linkSession } from '../rest/join-link';
@@ -181,9 +179,9 @@
               style:width={people && `${people.width}px`}
               style:height={people && `${people.height}px`}
             >
-              <Reactions {reactions} {roster} />
+              {#if parts}<parts.Reactions {reactions} {roster} />{/if}
             </div>
-            {#if !hasSlide}<CaptionOverlay {captions} {roster} />{/if}
+            {#if parts && !hasSlide}<parts.CaptionOverlay {captions} {roster} />{/if}
             <!-- Without the header, the indicator is shown over the tiles. -->
             {#if !hasHeader}
               <div class="recording">
@@ -191,8 +189,8 @@
               </div>
             {/if}
           </div>
-          {#if hasSlide && captions.isShown && !hasSheet}
-            <div class="captions" data-size={captions.size}><CaptionOverlay {captions} {roster} /></div>
+          {#if parts && hasSlide && captions.isShown && !hasSheet}
+            <div class="captions" data-size={captions.size}><parts.CaptionOverlay {captions} {roster} /></div>
           {/if}
         </div>
         {#if isJoined}

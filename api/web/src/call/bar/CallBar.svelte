@@ -4,7 +4,7 @@
   import { text } from '../../text';
   import RoundButton from '../../ui/RoundButton.svelte';
   import type { Call } from '../call.svelte';
-  import Pager from '../stage/Pager.svelte';
+  import { stageParts } from '../stage/parts';
   import { barSpace } from './bar-space';
   import Clock from './Clock.svelte';
   import { actionControls, AUDIENCE_RANKING, offersDevice, RANKING, sideControls, type Control } from './controls';
@@ -18,6 +18,7 @@
   /** Outside the document, the bar measures zero, and must keep its buttons. */
   const setWidth = (measured: number): void => void (width = measured || width);
 
+  const Pager = $derived(stageParts.module?.Pager);
   const { isWide, hasArrows, room } = $derived(barSpace(width));
   const actions = $derived(actionControls(call));
   const side = $derived(sideControls(call));
@@ -53,7 +54,7 @@
   {#if isWide || pages > 1}
     <div class="start flex-row">
       {#if isWide}<Clock />{/if}
-      {#if pages > 1}<Pager {page} {pages} onpage={(next) => (call.view.page = next)} />{/if}
+      {#if Pager && pages > 1}<Pager {page} {pages} onpage={(next) => (call.view.page = next)} />{/if}
     </div>
   {/if}
   <div class="middle flex-row">

@@ -2,15 +2,13 @@
   // The open panel: a column beside the call, or a bottom sheet on phones in portrait mode. Both close by dragging.
   import { untrack, type Snippet } from 'svelte';
 
-  import EncryptionNote from '../../features/encryption/EncryptionNote.svelte';
   import { text } from '../../text';
-  import ActionMenu from '../../ui/ActionMenu.svelte';
   import { isComposing } from '../../ui/composing';
   import IconButton from '../../ui/IconButton.svelte';
   import { keepFocus } from '../../ui/keep-focus';
   import { providePanelMenu, type PanelActions } from '../../ui/panel-menu';
   import { closeOnBack } from './back';
-  import type { Panel } from './panels';
+  import { otherPanels, type Panel } from './panels';
   import { FULL, HALF, settle, SHEET } from './sheet';
 
   /** `isTyping`: a phone's on-screen keyboard is open, which leaves little room. */
@@ -20,6 +18,8 @@
     onclose,
     children,
   }: { panel: Panel; isTyping: boolean; onclose: () => void; children: Snippet } = $props();
+
+  const parts = $derived(otherPanels.module);
 
   /** The minimum drag distance; shorter movements count as clicks. */
   const MIN_DRAG_PX = 6;
@@ -130,11 +130,11 @@
         ></button>
       {/if}
       <h2 class="flex-fill" tabindex="-1" bind:this={heading}>{panel.title}</h2>
-      <ActionMenu
-        label={text.controls.panelOptions(panel.title)}
-        actions={actions?.() ?? []}
-        testids={{ button: 'panel-menu', menu: 'panel-actions' }}
-      />
+      {#if parts}<parts.ActionMenu
+          label={text.controls.panelOptions(panel.title)}
+          actions={actions?.() ?? []}
+          testids={{ button: 'panel-menu', menu: 'panel-actions' }}
+        />{/if}
       <IconButton
         icon="close"
         label={text.controls.closePanel}
@@ -143,7 +143,7 @@
         onclick={onclose}
       />
     </header>
-    <EncryptionNote about={panel.name} />
+    {#if parts}<parts.EncryptionNote about={panel.name} />{/if}
   {/if}
   <div class="content">
     {@render children()}

@@ -3,6 +3,16 @@ import { leftOutText, otherDeviceText } from '../../features/participants/en-liv
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
+export { default as BreakoutAnnouncements } from '../../features/breakouts/BreakoutAnnouncements.svelte';
+export { default as BreakoutBar } from '../../features/breakouts/BreakoutBar.svelte';
+export { default as HelpRequest } from '../../features/breakouts/HelpRequest.svelte';
+export { default as CaptionOverlay } from '../../features/captions/CaptionOverlay.svelte';
+export { default as HostPrompts } from '../../features/moderation/HostPrompts.svelte';
+export { default as RoleNotice } from '../../features/moderation/RoleNotice.svelte';
+export { default as SpotlightNotice } from '../../features/moderation/SpotlightNotice.svelte';
+export { default as AwayAnnouncement } from '../../features/participants/AwayAnnouncement.svelte';
+export { default as HandNotices } from '../../features/reactions/HandNotices.svelte';
+export { default as Reactions } from '../../features/reactions/Reactions.svelte';
 export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
 export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
@@ -21,6 +31,7 @@ export { default as PlatformNotices } from '../PlatformNotices.svelte';
 export { default as Divider } from './Divider.svelte';
 export { default as Maximized } from './Maximized.svelte';
 export { default as MirrorCover } from './MirrorCover.svelte';
+export { default as Pager } from './Pager.svelte';
 export { default as ScreenLayer } from './ScreenLayer.svelte';
 export { default as SlideLayer } from './SlideLayer.svelte';
 

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The drawings on a page. Most decks have none, so the large editor is loaded only when it is needed.
-  import { SLIDE_LIMITS } from '@plenary/client';
+  import { OpenWhiteboard, SLIDE_LIMITS } from '@plenary/client';
 
   import type { Notices } from '../../ui/notices.svelte';
   import type { Rect } from '../../ui/rect';
@@ -26,7 +26,7 @@
 
   /** Derived, so that the deck is not opened again with each turn. */
   const id = $derived(deck);
-  const client = $derived(whiteboards.client);
+  const meeting = $derived(whiteboards.meeting);
   let needsEditor = $state(false);
 
   $effect(() => {
@@ -35,7 +35,7 @@
   $effect(() => {
     if (needsEditor) return;
     // This is closed before the editor, which loads asynchronously, opens the deck itself.
-    const opened = client.open(id);
+    const opened = new OpenWhiteboard(id, meeting);
     opened.on('elements', (elements) => (needsEditor ||= elements.some(({ isDeleted }) => isDeleted !== true)));
     return () => opened.close();
   });

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The whiteboard editor. Its code is large, so it is loaded lazily.
-  import { isPermitted, SignalError, type PlenaryError } from '@plenary/client';
+  import { isPermitted, OpenWhiteboard, SignalError, type PlenaryError } from '@plenary/client';
 
   import { callErrorMessage } from '../../rest/errors';
   import type { Notices } from '../../ui/notices.svelte';
@@ -91,7 +91,7 @@
       ({ Editor }) => {
         // The editor may have been closed in the meantime.
         if (close === undefined) return;
-        const opened = client.open(opening);
+        const opened = new OpenWhiteboard(opening, whiteboards.meeting);
         opened.on('refused', ({ error }) =>
           notices.show({ key: 'whiteboard', title: words.refused, text: reasonOf(error) }),
         );

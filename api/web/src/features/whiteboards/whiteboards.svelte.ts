@@ -1,5 +1,5 @@
 // The reactive state of whiteboards.
-import { Whiteboards, type Meeting, type WhiteboardInfo } from '@plenary/client';
+import { WhiteboardList, type Meeting, type WhiteboardInfo } from '@plenary/client';
 import { SvelteMap } from 'svelte/reactivity';
 
 import { whiteboardsText } from './en';
@@ -23,7 +23,7 @@ export interface WhiteboardView {
 }
 
 export class WhiteboardState {
-  readonly client: Whiteboards;
+  readonly client: WhiteboardList;
   /** The open editors, by whiteboard id. */
   readonly editors = new SvelteMap<string, WhiteboardView>();
   list = $state.raw<readonly WhiteboardInfo[]>([]);
@@ -51,7 +51,7 @@ export class WhiteboardState {
   );
 
   constructor(readonly meeting: Meeting) {
-    this.client = new Whiteboards(meeting);
+    this.client = new WhiteboardList(meeting);
     this.client.on('changed', (list) => {
       const { shown } = this.client;
       this.#enter(meeting.me?.breakout_room);
