@@ -1,6 +1,7 @@
 <script lang="ts">
   // The open invitations of the administrator's organisation.
   import { type Invitation, Invitations } from '@plenary/client';
+  import { onMount } from 'svelte';
 
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
@@ -20,7 +21,7 @@
   import { invitationsText as words, usersText } from './en-portal';
   import ImportDialog from './ImportDialog.svelte';
   import InviteDialog from './InviteDialog.svelte';
-  import { ADMIN, ownTypes, roleName } from './roles';
+  import { ADMIN, ownTypes, roleName, tenantTypes } from './roles';
 
   let { session }: { session: Session } = $props();
 
@@ -40,6 +41,8 @@
   let search = $state('');
   let shown = $state(STEP);
   let message = $state('');
+  let defined = $state.raw<{ user_type: string }[]>([]);
+  onMount(() => void tenantTypes(session.api).then((found) => (defined = found)));
 
   const matching = $derived.by(() => {
     const wanted = folded(search).split(' ');
@@ -126,7 +129,7 @@
 </Card>
 
 {#if dialog === 'invite'}
-  <InviteDialog {invitations} types={ownTypes(list.items)} {oninvited} {onclose} />
+  <InviteDialog {invitations} types={ownTypes([...defined, ...list.items])} {oninvited} {onclose} />
 {:else if dialog === 'import'}
   <ImportDialog {invitations} {oninvited} {onclose} />
 {/if}

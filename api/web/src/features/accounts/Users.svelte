@@ -1,6 +1,7 @@
 <script lang="ts">
   // The users of the administrator's organisation.
   import { type TenantUser, Users } from '@plenary/client';
+  import { onMount } from 'svelte';
 
   import { sectionLink } from '../../portal/administration/links';
   import Card from '../../portal/Card.svelte';
@@ -14,7 +15,7 @@
   import Icon from '../../ui/Icon.svelte';
   import { invitationsText, usersText as words } from './en-portal';
   import { isOutsider } from '../../portal/administration/outsiders';
-  import { ADMIN, ownTypes, roleName } from './roles';
+  import { ADMIN, ownTypes, roleName, tenantTypes } from './roles';
   import UserActions from './UserActions.svelte';
 
   let { session }: { session: Session } = $props();
@@ -38,7 +39,9 @@
       return { items: page.users, next: page.next_cursor };
     });
   });
-  const types = $derived(ownTypes(list.items));
+  let defined = $state.raw<{ user_type: string }[]>([]);
+  onMount(() => void tenantTypes(session.api).then((found) => (defined = found)));
+  const types = $derived(ownTypes([...defined, ...list.items]));
 
   $effect(() => {
     const wanted = typed.trim();

@@ -2,8 +2,9 @@ import { Invitations, type TenantUser } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
-import { click, clickRole, fill, isGone, shows } from '../../testing/page';
+import { click, clickRole, fill, isGone, shows, textsOf } from '../../testing/page';
 import { server, signedIn } from '../../testing/server';
+import InvitationsPage from './Invitations.svelte';
 import InviteDialog from './InviteDialog.svelte';
 import UserActions from './UserActions.svelte';
 import Users from './Users.svelte';
@@ -31,6 +32,23 @@ it('invites a user with a role, and shows the link', async () => {
     send_email: true,
   });
   await screen.findByDisplayValue(link);
+});
+
+it("offers the policy's roles in an invitation", async () => {
+  const roles = ['application', 'student', 'teacher'].map((role) => ({ role, rights: [] }));
+  server.respond('GET /api/policy', { policy: { roles }, known_roles: [{ role: 'tutor', users: 1 }] });
+  server.respond('GET /api/auth/invitations', { invitations: [] });
+  history.replaceState(null, '', '/?dialog=invite');
+  render(InvitationsPage, { session: signedIn() });
+  await screen.findByRole('option', { name: 'Teacher' });
+  expect(textsOf('role', 'option')).toEqual([
+    'Member',
+    'Student',
+    'Teacher',
+    'Tutor',
+    'Administrator',
+    'Another role…',
+  ]);
 });
 
 it("changes a user's role", async () => {
@@ -84,6 +102,7 @@ it('does not offer to erase a user who is linked to the administrator', async ()
 it("shows an application's user with their id, and offers only export and erasure", async () => {
   const learner = { user_id: 'plenary-app:lms:7', name: 'Sam', email: null, sign_in: 'application', unverified: true };
   server.respond('GET /api/users', { users: [learner], total: 1 });
+  server.respond('GET /api/policy', { policy: { roles: [] }, known_roles: [] });
   render(Users, { session: signedIn() });
   await screen.findByText('plenary-app:lms:7');
   await screen.findByText('Name not verified');

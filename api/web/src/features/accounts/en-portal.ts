@@ -66,7 +66,7 @@ export const usersText = translated('users', {
     admin: 'Administrator',
     other: 'Another role…',
     otherLabel: 'Name of the role',
-    hint: 'Only administrators have extra rights. Other roles help to find people.',
+    hint: 'What each role may do is set under Policies. Administrators may do everything.',
     change: 'Change role',
     title: (name: string) => `Change the role of ${name}`,
     fromProvider: 'This role comes from your identity provider. Change it there.',

@@ -2721,7 +2721,6 @@ export const portal: PortalTexts = {
       admin: 'مسؤول',
       other: 'دور آخر…',
       otherLabel: 'اسم الدور',
-      hint: 'للمسؤولين وحدهم صلاحيات إضافية. أما الأدوار الأخرى فتساعد في العثور على الأشخاص.',
       change: 'تغيير الدور',
       title: (name) => `تغيير دور ${isolate(name)}`,
       fromProvider: 'مصدر هذا الدور هو موفّر الهوية. غيّره من هناك.',

@@ -2856,7 +2856,6 @@ export const portal: PortalTexts = {
       admin: 'Administrator',
       other: 'Andere Rolle…',
       otherLabel: 'Name der Rolle',
-      hint: 'Nur Administratoren haben zusätzliche Rechte. Andere Rollen helfen, Personen zu finden.',
       change: 'Rolle ändern',
       title: (name) => `Rolle von ${name} ändern`,
       fromProvider: 'Diese Rolle stammt von Ihrem Identitätsanbieter. Ändern Sie sie dort.',

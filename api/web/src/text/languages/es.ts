@@ -2846,7 +2846,6 @@ export const portal: PortalTexts = {
       admin: 'Administrador',
       other: 'Otro rol…',
       otherLabel: 'Nombre del rol',
-      hint: 'Solo los administradores tienen permisos adicionales. Los demás roles sirven para encontrar personas.',
       change: 'Cambiar rol',
       title: (name) => `Cambiar el rol de ${name}`,
       fromProvider: 'Este rol proviene de su proveedor de identidad. Cámbielo allí.',

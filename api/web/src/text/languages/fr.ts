@@ -2885,7 +2885,6 @@ export const portal: PortalTexts = {
       admin: 'Administrateur',
       other: 'Autre rôle…',
       otherLabel: 'Nom du rôle',
-      hint: 'Seuls les administrateurs ont des droits supplémentaires. Les autres rôles servent à retrouver des personnes.',
       change: 'Modifier le rôle',
       title: (name) => `Modifier le rôle ${de(name)}`,
       fromProvider: 'Ce rôle provient de votre fournisseur d’identité. Modifiez-le auprès de celui-ci.',

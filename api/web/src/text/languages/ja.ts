@@ -2705,7 +2705,6 @@ export const portal: PortalTexts = {
       admin: '管理者',
       other: 'その他の役割…',
       otherLabel: '役割の名前',
-      hint: '特別な権限があるのは管理者だけです。その他の役割はユーザーの検索に役立ちます。',
       change: '役割を変更',
       title: (name) => `${name}さんの役割を変更`,
       fromProvider: 'この役割はIDプロバイダーで管理されています。変更はそちらで行ってください。',

@@ -2826,7 +2826,6 @@ export const portal: PortalTexts = {
       admin: 'Administrador',
       other: 'Outra função…',
       otherLabel: 'Nome da função',
-      hint: 'Só os administradores têm permissões extras. As outras funções ajudam a encontrar pessoas.',
       change: 'Alterar função',
       title: (name) => `Alterar a função de ${name}`,
       fromProvider: 'Esta função vem do seu provedor de identidade. Altere-a lá.',

@@ -2601,7 +2601,6 @@ export const portal: PortalTexts = {
       admin: '管理员',
       other: '其他角色…',
       otherLabel: '角色名称',
-      hint: '只有管理员拥有额外权限，其他角色仅用于方便查找人员。',
       change: '更改角色',
       title: (name) => `更改${name}的角色`,
       fromProvider: '此角色来自您的身份提供商，请前往该处更改。',
