@@ -66,7 +66,8 @@ test("a provider's user signs in, chooses a time zone, exports their data and de
   assert.equal(await page.getByTestId('profile-name').inputValue(), 'Tess Teacher', 'the sign-in returns to the account page');
   assert.equal(await page.getByTestId('change-password').count(), 0);
 
-  await page.getByTestId('time-zone').selectOption('Asia/Tokyo');
+  await page.getByTestId('time-zone').fill('tokyo');
+  await page.getByRole('option', { name: 'Asia/Tokyo' }).click();
   await page.getByTestId('save-profile').click();
   await page.getByTestId('profile-saved').getByText('Saved').waitFor();
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByTestId('export-data').click()]);

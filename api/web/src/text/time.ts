@@ -21,14 +21,6 @@ export function knownZone(timeZone: string): string {
   }
 }
 
-/** The zones for a select. Browsers don't list UTC or a zone's alternative names, so `chosen` may be missing there. */
-export function zoneChoices(chosen: string): string[] {
-  return [...new Set([chosen, zone(), 'UTC', ...Intl.supportedValuesOf('timeZone')])].sort();
-}
-
-/** Such as "America/New York". */
-export const zoneName = (timeZone: string): string => timeZone.replaceAll('_', ' ');
-
 /** The browser's regional variant of the page's language, such as `en-GB`, which decides the order of day and month. */
 export const locale = localeOf(language);
 

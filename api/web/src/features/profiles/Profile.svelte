@@ -5,9 +5,8 @@
 
   import Card from '../../portal/Card.svelte';
   import { nameOf, rememberUser, type Session } from '../../portal/session';
+  import ZoneField from '../../portal/ZoneField.svelte';
   import { savePrefs } from '../../storage/prefs';
-  import { text } from '../../text';
-  import { zoneChoices, zoneName } from '../../text/time';
   import { chosenLanguage } from '../../text/translation';
   import LanguageSelect from '../../ui/LanguageSelect.svelte';
   import { myAccountText as words } from './en-portal';
@@ -17,8 +16,6 @@
 
   const { api, me } = untrack(() => session);
   const mayRename = me.has_password && hasRight(me.policy, 'rename_self');
-  const browserZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const zones = zoneChoices(me.timezone ?? 'UTC');
   const shownLanguage = chosenLanguage(me.language ?? '');
 
   let name = $state(nameOf(me));
@@ -66,13 +63,7 @@
     </div>
     <div class="pair">
       <LanguageSelect bind:value={language} testid="language" />
-      <label class="field">
-        <span>{words.timeZone}</span>
-        <select bind:value={timezone} data-testid="time-zone">
-          <option value="">{text.appearance.sameAsBrowser(zoneName(browserZone))}</option>
-          {#each zones as zone (zone)}<option value={zone}>{zoneName(zone)}</option>{/each}
-        </select>
-      </label>
+      <ZoneField label={words.timeZone} testid="time-zone" isOptional bind:value={timezone} />
     </div>
   </SettingsForm>
 </Card>

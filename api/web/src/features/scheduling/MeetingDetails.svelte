@@ -9,7 +9,8 @@
   import { Requests } from '../../rest/requests.svelte';
   import { linkWith, loadSecret } from '../../storage/secrets';
   import { text } from '../../text';
-  import { range, zone, zoneName } from '../../text/time';
+  import { zoneName } from '../../portal/zones';
+  import { range, zone } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
   import SecretCard from '../encryption/SecretCard.svelte';

@@ -4,7 +4,8 @@
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import { instantOf, wallClock } from '../../portal/wall-clock';
-  import { range, zone, zoneName } from '../../text/time';
+  import { zoneName } from '../../portal/zones';
+  import { range, zone } from '../../text/time';
   import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
 

@@ -3,7 +3,8 @@
   import type { PlannedMeeting } from '@plenary/client';
 
   import { wallClock } from '../../portal/wall-clock';
-  import { formatted, range, zone, zoneChoices, zoneName } from '../../text/time';
+  import ZoneField from '../../portal/ZoneField.svelte';
+  import { formatted, range, zone } from '../../text/time';
   import { schedulingText } from './en-portal';
   import { type Form, hasStart, timesOf } from './form';
   import RepeatFields from './RepeatFields.svelte';
@@ -11,7 +12,6 @@
   let { form = $bindable(), meeting }: { form: Form; meeting: PlannedMeeting | undefined } = $props();
 
   const words = schedulingText.form;
-  const zones = zoneChoices(form.start.zone);
   const isRequired = $derived(!meeting || hasStart(meeting) || form.start.date !== '' || form.start.time !== '');
   const canRepeat = $derived(!meeting || (meeting.meeting_type !== 'instant' && meeting.status !== 'ended'));
   const times = $derived(timesOf(form));
@@ -37,12 +37,7 @@
     <span>{words.duration}</span>
     <input type="number" bind:value={form.minutes} min="1" max="525600" data-testid="schedule-duration" />
   </label>
-  <label class="field zone">
-    <span>{words.zone}</span>
-    <select bind:value={form.start.zone} data-testid="schedule-zone">
-      {#each zones as name (name)}<option value={name}>{zoneName(name)}</option>{/each}
-    </select>
-  </label>
+  <div class="zone"><ZoneField label={words.zone} testid="schedule-zone" bind:value={form.start.zone} /></div>
 </div>
 {#if times}
   {@const when = range(times.from, times.to)}

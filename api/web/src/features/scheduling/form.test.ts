@@ -1,7 +1,7 @@
 import type { Invitee, PlannedMeeting } from '@plenary/client';
 import { expect, it } from 'vitest';
 
-import { zoneChoices } from '../../text/time';
+import { zoneChoices } from '../../portal/zones';
 import { changesOf, formOf, newcomers } from './form';
 import { calendarLinks, invitationText } from './invitation';
 import { rowsOf } from './occurrence-rows';
@@ -43,7 +43,7 @@ it('saves only what the user has changed', () => {
 it.each(['UTC', 'Asia/Kolkata', 'Asia/Calcutta'])('keeps and offers the stored time zone %s', (timezone) => {
   const { start } = formOf(storedIn(timezone), [], 'Asia/Tokyo');
   expect(start.zone).toBe(timezone);
-  expect(zoneChoices(start.zone)).toContain(timezone);
+  expect(zoneChoices(start.zone).map(({ id }) => id)).toContain(timezone);
 });
 
 it.each(['Mars/Olympus', '', 7, undefined])("uses the reader's time zone in place of %j", (timezone) => {

@@ -2,7 +2,8 @@
 import type { Occurrence, PlannedMeeting } from '@plenary/client';
 
 import { keyIn } from '../../storage/secrets';
-import { range, zone, zoneName } from '../../text/time';
+import { zoneName } from '../../portal/zones';
+import { range, zone } from '../../text/time';
 import { encryptionText } from '../encryption/en';
 import { schedulingText as words } from './en-portal';
 import { startOf } from './form';
