@@ -30,6 +30,15 @@ test('parts that are empty or refused are left out', async () => {
   expect(await findContents(recapWith(403), FIRST)).toEqual({ present: ['transcript'], isRestricted: true });
 });
 
+test.each([
+  [[{}], undefined],
+  [[{ slides: {} }], 'all'],
+  [[{ slides: {} }, {}], 'some'],
+])('slides are told apart from whiteboards: %j', async (whiteboards, slides) => {
+  const recap = Object.assign(recapWith(403), { whiteboards: async () => whiteboards });
+  expect((await findContents(recap, FIRST)).slides).toBe(slides);
+});
+
 test('a failure of the server is not mistaken for an empty part', async () => {
   await expect(findContents(recapWith(503), FIRST)).rejects.toMatchObject({ status: 503 });
 });

@@ -12,6 +12,8 @@ export interface Contents {
   present: Content[];
   /** The server has refused some of the parts. */
   isRestricted: boolean;
+  /** Set if some or all of the whiteboards are decks of slides. */
+  slides?: 'some' | 'all' | undefined;
 }
 
 /** The occurrence that is nearest to the time `at`, or else the latest. `isExact` is false if `at` is outside of it. */
@@ -40,18 +42,21 @@ export async function unlessRefused<T>(request: Promise<T>): Promise<T | undefin
 /** Finds the parts of an occurrence that have something which the reader may see. */
 export async function findContents(recap: Recap, period: Period): Promise<Contents> {
   const one = { limit: 1 };
+  const whiteboards = recap.whiteboards(period);
   const lists: Record<Content, Promise<{ items: unknown[] }>> = {
     chat: recap.messages(period, one),
     files: recap.files(period, one),
     polls: recap.polls(period, one),
     questions: recap.questions(period, one),
-    whiteboards: recap.whiteboards(period).then((items) => ({ items })),
+    whiteboards: whiteboards.then((items) => ({ items })),
     transcript: recap.captions(period, one),
   };
   const found = await Promise.all(CONTENTS.map((name) => unlessRefused(lists[name])));
+  const areDecks = ((await unlessRefused(whiteboards)) ?? []).map(({ slides }) => slides !== undefined);
   return {
     present: CONTENTS.filter((_, place) => (found[place]?.items.length ?? 0) > 0),
     isRestricted: found.includes(undefined),
+    slides: areDecks.includes(true) ? (areDecks.includes(false) ? 'some' : 'all') : undefined,
   };
 }
 

@@ -75,7 +75,7 @@
           label={words.sections}
           tabs={tabs.map((name) => ({
             href: addressOf(name),
-            label: labels[name],
+            label: name === 'whiteboards' && contents.slides ? words.slidesTab[contents.slides] : labels[name],
             isCurrent: name === tab,
             testid: `tab-${name}`,
           }))}

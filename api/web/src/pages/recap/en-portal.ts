@@ -57,6 +57,8 @@ export const recapText = translated('recap', {
   },
   files: { from: (name: string, time: string) => `${name}, ${time}` },
   polls: { notShared: "The host hasn't shared the results." },
+  /** The name of the whiteboards' tab, if all or some of them are slides. */
+  slidesTab: { all: 'Slides', some: 'Slides and whiteboards' },
   whiteboards: {
     png: 'Download PNG',
     svg: 'Download SVG',

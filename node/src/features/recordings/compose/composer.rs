@@ -24,7 +24,7 @@ use tokio::process::ChildStdin;
 use tokio::time::{Instant, sleep};
 
 use super::ComposeError;
-use super::picture::{Drawing, TEXTS, draw, title};
+use super::picture::{Drawing, TEXTS, draw};
 use super::sound::{self, Mix};
 use super::whiteboard::{PICTURES, Pictures};
 use crate::features::recordings::{Recorder, Task};
@@ -157,7 +157,8 @@ impl<'r> Composer<'r> {
             if first_frame == next_frame {
                 continue;
             }
-            let mut drawing = draw(canvas, &self.index, scene, first_frame, |shown| self.name(shown));
+            let mut drawing =
+                draw(canvas, &self.index, scene, first_frame, |shown| self.name(shown), |stage| self.title(stage));
             drawing.texts.extend(lost.map(|ms| Text::Notice(canvas.whole(), missing(ms))));
             fs::write(self.folder.join(TEXTS), subtitles(canvas, &drawing.texts))?;
             if let Err(error) = self.encode(canvas, scene, &drawing, &mut whiteboards, writer.input()).await {
@@ -311,6 +312,19 @@ impl<'r> Composer<'r> {
             .display_name(Some(shown.participant), name)
     }
 
+    /// The label and the chapter title of what is on the stage. A whiteboard's name is left out, because it may come
+    /// from somebody who has not agreed to be recorded.
+    fn title(&self, stage: &Stage) -> String {
+        match stage {
+            Stage::Screen(screen) => format!("Screen: {}", self.name(screen)),
+            Stage::Whiteboard(number) => {
+                let (state, recorded) = (self.recorder.directory.read_local(), self.index.whiteboards().get(*number));
+                let stored = recorded.and_then(|one| state.whiteboard(self.task.meeting, one.id));
+                if stored.is_some_and(|one| one.slides.is_some()) { "Slides" } else { "Whiteboard" }.to_owned()
+            }
+        }
+    }
+
     /// The duration of the gap between two scenes; `None` if the gap was a pause, was cut or is too short for a caption.
     fn lost_between(&self, end_ms: u64, start_ms: u64) -> Option<u64> {
         let since_start = |at: Timestamp| at.millis_since(self.recording.started_at);
@@ -330,7 +344,7 @@ impl<'r> Composer<'r> {
             let span = Span { start_ms, end_ms: start_ms + scene.span.duration_ms() };
             start_ms = span.end_ms;
             let name = match (&scene.stage, &scene.speaker) {
-                (Some(stage), _) => title(stage, |shown| self.name(shown)),
+                (Some(stage), _) => self.title(stage),
                 (None, Some(speaker)) => self.name(speaker),
                 (None, None) => String::new(),
             };

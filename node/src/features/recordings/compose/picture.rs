@@ -37,10 +37,6 @@ const _: () = assert!(FRAME_RATE == 30, "these arguments say so");
 /// The file with the texts of a scene, in ffmpeg's working folder.
 pub(super) const TEXTS: &str = "texts.ass";
 
-/// The label and the chapter title of every whiteboard. Its name is left out, because the name may come from somebody
-/// who has not agreed to be recorded.
-const WHITEBOARD: &str = "Whiteboard";
-
 /// The ffmpeg arguments, inputs and texts of a scene.
 pub(super) struct Drawing {
     pub(super) arguments: Vec<String>,
@@ -53,13 +49,14 @@ pub(super) struct Drawing {
 }
 
 /// Draws a scene that begins `first_frame` periods of [`FRAME_RATE`] after the start of the video. `name` returns a
-/// participant's display name.
+/// participant's display name, and `title` the label of what is on the stage.
 pub(super) fn draw(
     canvas: Canvas,
     index: &RecordingIndex,
     scene: &Scene,
     first_frame: u64,
     name: impl Fn(&Shown) -> String,
+    title: impl Fn(&Stage) -> String,
 ) -> Drawing {
     let frame_rate = frame_rate(index, scene);
     let mut drawing = Drawing { arguments: Vec::new(), tracks: Vec::new(), texts: Vec::new(), inputs: 0, frame_rate };
@@ -79,7 +76,7 @@ pub(super) fn draw(
         picture.unwrap_or_else(|| format!("color=c={BACKGROUND}:s={}x{}:r={frame_rate}", canvas.width, canvas.height));
     match (&scene.stage, &scene.speaker) {
         (Some(stage), speaker) => {
-            drawing.texts.push(Text::Label(beside, title(stage, &name)));
+            drawing.texts.push(Text::Label(beside, title(stage)));
             if let Some(speaker) = speaker {
                 filter += &drawing.draw_small(index, scene.span, speaker, small);
                 let has_picture = drawing.inputs > usize::from(has_picture);
@@ -113,14 +110,6 @@ fn frame_rate(index: &RecordingIndex, scene: &Scene) -> u64 {
     let track = large_video(scene).and_then(|shown| index.tracks().get(shown.track?)?.during(scene.span));
     let moves = track.is_some_and(|track| scene.stage.is_none() || track.frame_rate() > STILL_FRAME_RATE);
     if moves { FRAME_RATE } else { STILL_FRAME_RATE }
-}
-
-/// The label and the chapter title of what is on the stage.
-pub(super) fn title(stage: &Stage, name: impl Fn(&Shown) -> String) -> String {
-    match stage {
-        Stage::Screen(screen) => format!("Screen: {}", name(screen)),
-        Stage::Whiteboard(_) => WHITEBOARD.to_owned(),
-    }
 }
 
 impl Drawing {

@@ -36,7 +36,7 @@ pub(crate) async fn run(folder: &Path) -> anyhow::Result<()> {
     ffmpeg(folder, mixed, sound::FORMAT.iter().chain(ENCODE_SOUND).copied()).await?;
 
     let [scene] = scenes(&index)[..] else { bail!("the sample is not one scene") };
-    let drawing = draw(CANVAS, &index, &scene, 0, |_| NAME.to_owned());
+    let drawing = draw(CANVAS, &index, &scene, 0, |_| NAME.to_owned(), |_| NAME.to_owned());
     fs::write(folder.join(TEXTS), subtitles(CANVAS, &drawing.texts))?;
     fs::write(folder.join(CHAPTERS), chapters(NAME, [(scene.span, NAME.to_owned())]))?;
     let drawn = convert(folder, &part, &drawing.tracks, &drawing.arguments).await?;

@@ -271,7 +271,11 @@ async fn slides_get_fewer_frames_and_a_cut_leaves_the_composite_and_then_the_sto
     let slides = |times: Range<u32>, colour| times.step_by(100).map(move |time| (time, colour));
     let whole =
         camera().chain(slides(1_000..2_000, 'b')).chain(slides(2_000..3_000, 'r')).chain(slides(3_000..4_500, 'b'));
-    assert_eq!(stages(&world.video().await).await, Vec::from_iter(whole));
+    let video = world.video().await;
+    assert_eq!(stages(&video).await, Vec::from_iter(whole));
+    let file = std::fs::read(&video).expect("a video");
+    let has_chapter = |title: &str| file.windows(title.len()).any(|bytes| bytes == title.as_bytes());
+    assert_eq!(["Slides", "Whiteboard"].map(has_chapter), [true, false]);
     let cut = Vec::from_iter(camera().chain(slides(1_000..3_500, 'b')));
     world.cut(2_000, 3_000).await;
     assert_eq!(stages(&world.video().await).await, cut);
