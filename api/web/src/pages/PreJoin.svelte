@@ -298,7 +298,7 @@
             name="name"
             autocomplete="name"
             maxlength="80"
-            placeholder={text.profile.namePlaceholder}
+            placeholder={isHidden ? text.profile.hiddenNamePlaceholder : text.profile.namePlaceholder}
             readonly={keepsName || linkSession !== undefined}
             aria-describedby={keepsName ? 'name-hint' : undefined}
             data-testid="name"

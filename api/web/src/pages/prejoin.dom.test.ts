@@ -64,6 +64,7 @@ it('joins without microphone and camera where attendees are hidden, and says wha
   const { media } = open({ denied: ['see_attendees'] });
   expect([media.micOn, media.cameraOn]).toEqual([false, false]);
   expect(textsOf('prejoin-status')[0]).toContain('Turning either on shows them your name.');
+  expect(screen.getByTestId('name')).toHaveProperty('placeholder', 'Shown to hosts, and with your posts');
   await Promise.all([media.setMic(true), media.setCamera(true)]);
   await click('join');
   await server.received(JOIN);

@@ -59,6 +59,8 @@ export const en = {
   profile: {
     name: 'Your name',
     namePlaceholder: 'Shown to everyone in the meeting',
+    /** In a webinar, whose attendees don't see each other. */
+    hiddenNamePlaceholder: 'Shown to hosts, and with your posts',
     /** The name of a user who doesn't enter a name. */
     guest: 'Guest',
   },

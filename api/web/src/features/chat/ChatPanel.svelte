@@ -147,7 +147,7 @@
     {/if}
     {#if chat.messages.length === 0 && chat.outgoing.length === 0}
       <p class="empty quiet">
-        {chat.isLoaded ? chatText.empty : chatText.loading}
+        {!chat.isLoaded ? chatText.loading : denial === undefined ? chatText.empty : chatText.emptyForReaders}
         {#if denial === undefined}<small>{chatText.formatting}</small>{/if}
       </p>
     {/if}

@@ -6,6 +6,8 @@ export const chatText = translated('chat', {
   title: 'Chat',
   messages: 'Messages',
   empty: 'No messages yet. Say hello!',
+  /** For those who may not write. */
+  emptyForReaders: 'No messages yet.',
   /** The marks are typed literally, so a translation keeps them. */
   formatting: 'You can write **bold**, _italic_ and `code`.',
   loading: 'Loading messages…',
