@@ -2884,6 +2884,8 @@ export interface SkippedRow {
 }
 
 export interface SlideList {
+  /** The numbers of the listed pages that have drawings, in ascending order. */
+  pages_with_drawings: number[];
   slides: SlideInfo[];
 }
 

@@ -53,6 +53,8 @@ pub(crate) struct WhiteboardList {
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct SlideList {
     pub(crate) slides: Vec<SlideInfo>,
+    /// The numbers of the listed pages that have drawings, in ascending order.
+    pub(crate) pages_with_drawings: Vec<u16>,
 }
 
 /// A whiteboard with its size.

@@ -69,6 +69,24 @@ async fn drawings_arrive_when_their_page_is_shown() {
 }
 
 #[tokio::test]
+async fn the_list_names_the_readable_pages_that_have_drawings() {
+    let open = LiveServer::new().await;
+    let meeting = meeting(&open.world).await;
+    let (mut host, _) = open.joined(&meeting, "host").await;
+    let (_ada, _) = open.joined(&meeting, "ada").await;
+    let deck = Deck::new(&open.world, &meeting, "host", 3).await;
+    deck.show("host", 1).await;
+    deck.show("host", 2).await;
+    for (id, page) in [("shown", 2), ("unshown", 3)] {
+        assert_eq!(deck.draw(&mut host, id, 1, page).await["type"], "ok");
+    }
+    open.until(|state| state.elements(deck.id.parse().expect("an id")).count() == 2).await;
+    for (user, pages) in [("host", json!([2, 3])), ("ada", json!([2]))] {
+        assert_eq!(deck.get(user, "/slides").await.json()["data"]["pages_with_drawings"], pages);
+    }
+}
+
+#[tokio::test]
 async fn a_page_of_one_breakout_room_reaches_no_other() {
     let open = LiveServer::new().await;
     let meeting = meeting(&open.world).await;

@@ -115,6 +115,16 @@ export class Slides {
     return (await this.#meeting.rest('GET', `${pathOf(deck)}/slides`))['slides'] as SlideInfo[];
   }
 
+  /** The numbers of the pages that we may read and that have drawings. */
+  async pagesWithDrawings(deck: string): Promise<number[]> {
+    return ((await this.#meeting.rest('GET', `${pathOf(deck)}/slides`))['pages_with_drawings'] ?? []) as number[];
+  }
+
+  /** A page with its drawings, as SVG. */
+  async picture(deck: string, page: number): Promise<Blob> {
+    return this.#meeting.download(`${pathOf(deck)}/export?format=svg&page=${page}`);
+  }
+
   async image(deck: string, page: number, size: 'small' | 'large' = 'small'): Promise<Blob> {
     return this.#meeting.download(`${pathOf(deck)}/slides/${page}?size=${size}`);
   }

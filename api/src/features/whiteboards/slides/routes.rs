@@ -1,5 +1,6 @@
 //! `/api/meeting/:meeting_id/whiteboards/:whiteboard_id/slides`: the pages of a deck.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
@@ -9,7 +10,7 @@ use plenary_directory::model::{FileContent, SlideSize, WhiteboardId};
 use plenary_directory::state::{ContentKind, State, WhiteboardRejection};
 
 use super::cache::SlideCache;
-use super::{Page, upload};
+use super::{Page, page_of, upload};
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::files::media_types::image_type;
@@ -29,6 +30,7 @@ use crate::http::query::{Parameters, parameters};
 use crate::http::response::{ApiResponse, StoredFile};
 use crate::http::revision::Consistency;
 use crate::ports::storage::{Content, StorageError};
+use crate::room_bus::Element;
 
 const PAGE_DESCRIPTION: &str = "The number of the page, from 1.";
 
@@ -67,7 +69,11 @@ async fn list(
     let (deck, viewer) = (find(&request, &state, id)?, request.viewer(&state));
     let ready = deck.slides.as_ref().ok_or(WhiteboardRejection::NotSlides)?.ready;
     let pages = (1..=ready).filter_map(|number| Page::readable(&state, &viewer, deck, number, SlideSize::Small));
-    Ok(ApiResponse::new(state.revision(), SlideList { slides: pages.map(Page::info).collect() }))
+    let slides: Vec<_> = pages.map(Page::info).collect();
+    let drawings = state.elements(deck.id).filter_map(|(element, stored)| Element::from_stored(element, stored)?.json);
+    let drawn: BTreeSet<u16> = drawings.map(|json| page_of(&json)).collect();
+    let pages_with_drawings = slides.iter().map(|slide| slide.page).filter(|page| drawn.contains(page)).collect();
+    Ok(ApiResponse::new(state.revision(), SlideList { slides, pages_with_drawings }))
 }
 
 async fn image(
