@@ -13,7 +13,7 @@ NAMES = ("licen", "copying", "notice", "unlicense")
 # The npm packages that the web client and the client library import.
 BUNDLED = (
     "svelte", "rapidoc", "@excalidraw/excalidraw", "react", "react-dom", "@hpke/core", "@litertjs/core",
-    "@mediapipe/selfie_segmentation", "@sapphi-red/web-noise-suppressor", "hls.js", "pdfjs-dist",
+    "@mediapipe/selfie_segmentation", "@sapphi-red/web-noise-suppressor", "hls.js", "pdfjs-dist", "@cantoo/pdf-lib",
 )
 
 # Who holds the copyright of packages with the MIT licence that have no licence file.

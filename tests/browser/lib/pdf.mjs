@@ -18,22 +18,23 @@ function shapesOf(page) {
   });
 }
 
-function contentOf(page, detailed) {
-  const background = `${colourOf(page).map((value) => (value / 255).toFixed(4)).join(' ')} rg 0 0 ${WIDTH} ${HEIGHT} re f`;
-  const content = [background, ...(detailed ? shapesOf(page) : []), `0 g BT /F 64 Tf 60 440 Td (Page ${page}) Tj ET`].join('\n');
+function contentOf(page, detailed, height) {
+  const background = `${colourOf(page).map((value) => (value / 255).toFixed(4)).join(' ')} rg 0 0 ${WIDTH} ${height} re f`;
+  const content = [background, ...(detailed ? shapesOf(page) : []), `0 g BT /F 64 Tf 60 ${height - 100} Td (Page ${page}) Tj ET`].join('\n');
   return `<< /Length ${content.length} >>\nstream\n${content}\nendstream`;
 }
 
 /** A PDF whose page n has a colour of its own and the text "Page n". No password opens a `locked` one. */
-export function pdfOf(pages, { detailed = false, locked = false } = {}) {
+export function pdfOf(pages, { detailed = false, locked = false, portrait = false } = {}) {
+  const height = portrait ? Math.round(WIDTH * Math.SQRT2) : HEIGHT;
   const numbers = Array.from({ length: pages }, (_, index) => index + 1);
   const objects = [
     '<< /Type /Catalog /Pages 2 0 R >>',
     `<< /Type /Pages /Count ${pages} /Kids [${numbers.map((page) => `${2 * page + 2} 0 R`).join(' ')}] >>`,
     '<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>',
     ...numbers.flatMap((page) => [
-      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${WIDTH} ${HEIGHT}] /Resources << /Font << /F 3 0 R >> >> /Contents ${2 * page + 3} 0 R >>`,
-      contentOf(page, detailed),
+      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${WIDTH} ${height}] /Resources << /Font << /F 3 0 R >> >> /Contents ${2 * page + 3} 0 R >>`,
+      contentOf(page, detailed, height),
     ]),
   ];
   const hash = `<${'ab'.repeat(32)}>`;

@@ -14,7 +14,8 @@
 {#if parts}
   <parts.HandNotices {roster} {notices} showsPeople={call.openPanel === 'people'} />
   <parts.AwayAnnouncement {roster} />
-  <parts.BreakoutAnnouncements {breakouts} />
+  <!-- The notice of a message to all rooms stays, but is outdated once they close. -->
+  <parts.BreakoutAnnouncements {breakouts} onclosed={() => call.chat.dismissReceived()} />
   <parts.RoleNotice {roster} {notices} />
   <parts.SpotlightNotice {roster} {notices} />
   <!-- A silent device hears the user talk into the other one. -->

@@ -15,6 +15,7 @@
 
   const { breakouts, captions, devices, moderation, notices, permissions, recordings, roster } = $derived(call);
   const parts = $derived(stageParts.module);
+  const showsPolls = $derived(call.openPanel === 'activities' && call.activityTab === 'polls');
   const StreamPrompts = $derived(streamParts.module?.StreamPrompts);
 
   // Load it at the join, because the page can outlive its node. A stream tries again after a failure.
@@ -57,3 +58,10 @@
 {/if}
 <MismatchBanner encryption={call.encryption} roster={call.roster} onopen={() => (call.openDialog = 'encryption')} />
 <DeviceErrorBanner {devices} ondevices={() => call.openSettings('audio')} />
+{#if parts && call.isJoined && !showsPolls && !call.sound.isSecondDevice}
+  <parts.PollPrompt
+    polls={call.polls}
+    {notices}
+    onshowpolls={() => ([call.openPanel, call.activityTab] = ['activities', 'polls'])}
+  />
+{/if}

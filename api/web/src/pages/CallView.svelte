@@ -22,7 +22,7 @@
   import { KeyboardSpace } from '../call/panels/keyboard-space.svelte';
   import PanelContent from '../call/panels/PanelContent.svelte';
   import { PANELS } from '../call/panels/panels';
-  import { LOW, SHEET } from '../call/panels/sheet';
+  import { LOW, SHEET, SIDEWAYS } from '../call/panels/sheet';
   import SidePanel from '../call/panels/SidePanel.svelte';
   import PresenceNotice from '../call/PresenceNotice.svelte';
   import RosterNeeds from '../call/RosterNeeds.svelte';
@@ -45,7 +45,7 @@
 
   let { call }: { call: Call } = $props();
 
-  const { chat, captions, recordings, reactions, moderation, roster, permissions, notices, isJoined } = $derived(call);
+  const { chat, captions, recordings, moderation, roster, permissions, notices, isJoined } = $derived(call);
   const { webinar, whiteboards } = $derived(call);
 
   let container: HTMLElement | undefined = $state();
@@ -70,12 +70,14 @@
   });
   const panel = $derived(PANELS.find(({ name }) => isJoined && name === call.openPanel));
   const { page, pages, isMaximized, hasSlide, people } = $derived(layout.arrangement);
+  /** On a phone that is held sideways, a slide gets the whole height, and the bar stands beside it. */
+  const isSideways = $derived(hasSlide && SIDEWAYS.current);
   /** The notices have a row of their own where they would cover a slide, or whole tiles on a phone. */
-  const isDocked = $derived(hasSlide || (SHEET.current && call.tiles.length > 2));
+  const isDocked = $derived((hasSlide && !isSideways) || (SHEET.current && call.tiles.length > 2));
   const hasSheet = $derived(SHEET.current && panel !== undefined);
-  const hasHeader = $derived(!isMaximized && (visible === undefined || SHEET.current));
+  const hasHeader = $derived(!isMaximized && !isSideways && (visible === undefined || SHEET.current));
   const parts = $derived(stageParts.module);
-  const isAtEnd = $derived(whiteboards.open !== undefined && !isDocked);
+  const isAtEnd = $derived(whiteboards.open !== undefined && !whiteboards.open.slides && !isDocked);
   const cover = $derived(isDocked ? { width: 0, height: 0, isAtEnd } : { ...modes, isAtEnd });
   /** Nobody else is in any room or in the audience, and nothing is being presented. */
   const isAlone = $derived(
@@ -133,6 +135,7 @@
     class="call flex-column always-dark"
     class:typing={visible !== undefined}
     class:maximized={isMaximized}
+    class:sideways={isSideways}
     style:top={visible && `${visible.top}px`}
     style:height={visible && `${visible.height}px`}
     data-testid="call"
@@ -152,10 +155,17 @@
           {#if parts}<parts.DrawingTools {whiteboards} {roster} {permissions} />{/if}
         </div>
         <div class="layers" class:docked={isDocked} class:roomy={!LOW.current && !isMaximized && !hasSheet}>
-          <div class="notices" class:at-end={isAtEnd} bind:clientHeight={noticesHeight}>
+          <div
+            class="notices"
+            class:at-end={isAtEnd}
+            class:repeats-ballot={notices.shown.at(-1)?.key === 'polls' && call.polls.unanswered > 0}
+            style:--dock={isDocked ? `${noticesHeight}px` : undefined}
+            class:whole={notices.shown.at(-1)?.stays}
+            bind:clientHeight={noticesHeight}
+          >
             {#if isJoined && !webinar.isWebinar}<PresenceNotice
                 {call}
-                isHidden={hasSheet || (isDocked && notices.shown.length > 0)}
+                isHidden={hasSheet || isSideways || (isDocked && notices.shown.length > 0)}
               />{/if}
             <Notices {notices} bind:openPanel={call.openPanel} />
             <div class="prompts"><CallBanners {call} /></div>
@@ -169,18 +179,7 @@
             {#if parts && isAlone && offersInvitation && panel === undefined}
               <parts.AloneCard {call} onclose={() => (offersInvitation = false)} />
             {/if}
-            <!-- Beside a slide, reactions rise only over the people. -->
-            <div
-              class="reactions"
-              class:visually-hidden={hasSlide && !people}
-              class:fill-parent={!hasSlide}
-              style:inset-inline-start={people && `${people.left}px`}
-              style:top={people && `${people.top}px`}
-              style:width={people && `${people.width}px`}
-              style:height={people && `${people.height}px`}
-            >
-              {#if parts}<parts.Reactions {reactions} {roster} />{/if}
-            </div>
+            {#if parts}<parts.StageReactions {call} {hasSlide} {people} />{/if}
             {#if parts && !hasSlide}<parts.CaptionOverlay {captions} {roster} />{/if}
             <!-- Without the header, the indicator is shown over the tiles. -->
             {#if !hasHeader}
@@ -206,7 +205,12 @@
       {/if}
     </div>
     {#if visible === undefined && !isMaximized}
-      <CallBar {call} {page} pages={panel && (SHEET.current || LOW.current) ? 1 : pages} />
+      <CallBar
+        {call}
+        {page}
+        pages={isSideways || (panel && (SHEET.current || LOW.current)) ? 1 : pages}
+        isUpright={isSideways}
+      />
     {/if}
     {#if isJoined}
       <FileDrop {chat} {permissions} onslides={mayAddSlides(permissions) ? offerSlides : undefined} />
@@ -235,7 +239,14 @@
   .middle {
     display: flex;
     flex: 1;
+    min-width: 0;
     min-height: 0;
+  }
+
+  .sideways {
+    --slide-tools: 3.4rem;
+
+    flex-direction: row;
   }
 
   .sheet {
@@ -266,7 +277,7 @@
     outline-offset: 2px;
   }
 
-  .maximized main {
+  :is(.maximized, .sideways) main {
     --radius-m: 0px;
 
     margin: 0;
@@ -274,6 +285,7 @@
 
   /* Unless they are docked, the notices lie over the tiles, so that the videos never move. */
   .layers {
+    position: relative;
     display: grid;
     flex: 1;
     grid-template: minmax(0, 1fr) / minmax(0, 1fr);
@@ -363,6 +375,17 @@
     }
   }
 
+  /* A notice that stays, such as a message to all rooms, is meant to be read in full. */
+  .layers .notices.whole {
+    --lines: 12;
+  }
+
+  /* The ballot is on screen, so only screen readers need the notice of a new poll. */
+  .repeats-ballot :global([data-testid='notices']:not(:focus-within)) {
+    position: absolute;
+    clip-path: inset(50%);
+  }
+
   /* The row always has room for one notice, so that the slide doesn't move whenever one comes or goes. */
   .docked.roomy .notices {
     min-height: calc(50px + 0.5rem);
@@ -411,11 +434,6 @@
 
   .captions:is([data-size='large'], [data-size='huge']) {
     height: min(8rem, 25dvh);
-  }
-
-  .reactions {
-    position: absolute;
-    pointer-events: none;
   }
 
   .tiles {

@@ -35,7 +35,7 @@ const SPOKEN = [
  */
 const PROSE = /^\s*\p{Lu}(?:[\p{Ll}'’]+(?:[\s.,:;!?…]|$)|\s)/u;
 /** Values that match `PROSE` but are not user-facing text. */
-const NO_PROSE = ['Bearer ', 'Enter', 'Escape', 'Files', 'Space', 'Tab'];
+const NO_PROSE = ['Bearer ', 'Enter', 'Escape', 'Files', 'Space', 'Span', 'Tab'];
 
 type Node = Record<string, unknown> & { type?: string };
 

@@ -6,7 +6,7 @@ export class Throttle<T> {
   #lastSent: string | undefined;
 
   constructor(
-    private readonly intervalMs: number,
+    public intervalMs: number,
     private readonly send: (value: T) => void,
   ) {}
 

@@ -12,14 +12,16 @@
   import LeaveButton from './LeaveButton.svelte';
   import MoreMenu from './MoreMenu.svelte';
 
-  let { call, page, pages }: { call: Call; page: number; pages: number } = $props();
+  /** `isUpright`: the bar is a column beside the stage. */
+  let { call, page, pages, isUpright }: { call: Call; page: number; pages: number; isUpright: boolean } = $props();
 
   let width = $state(innerWidth);
+  let height = $state(0);
   /** Outside the document, the bar measures zero, and must keep its buttons. */
   const setWidth = (measured: number): void => void (width = measured || width);
 
   const Pager = $derived(stageParts.module?.Pager);
-  const { isWide, hasArrows, room } = $derived(barSpace(width));
+  const { isWide, hasArrows, room } = $derived(barSpace(isUpright ? height : width));
   const actions = $derived(actionControls(call));
   const side = $derived(sideControls(call));
   const all = $derived([...actions, ...side]);
@@ -50,7 +52,14 @@
   {/if}
 {/snippet}
 
-<footer class:wide={isWide} aria-label={text.controls.toolbar} data-region bind:clientWidth={null, setWidth}>
+<footer
+  class:wide={isWide}
+  class:upright={isUpright}
+  aria-label={text.controls.toolbar}
+  data-region
+  bind:clientWidth={null, setWidth}
+  bind:clientHeight={height}
+>
   {#if isWide || pages > 1}
     <div class="start flex-row">
       {#if isWide}<Clock />{/if}
@@ -86,6 +95,17 @@
 
   div {
     gap: 6px;
+  }
+
+  .upright {
+    --leave: 44px;
+
+    padding: 0 max(6px, env(safe-area-inset-right)) 0 6px;
+  }
+
+  .upright .middle {
+    flex-direction: column;
+    justify-content: center;
   }
 
   .start {

@@ -7,6 +7,9 @@ export const SHEET = new MediaQuery('(max-width: 760px) and (orientation: portra
 /** Phones in landscape orientation. With a panel open, there is room for the tiles but not for the pager. */
 export const LOW = new MediaQuery('(max-height: 480px)');
 
+/** Only those phones, and not a desktop's window that is zoomed in. */
+export const SIDEWAYS = new MediaQuery('(max-height: 480px) and (orientation: landscape) and (pointer: coarse)');
+
 /**
  * The heights of a sheet, as fractions of the space between header and controls. The stage keeps a few pixels, so that
  * it still has a size and unsubscribes from the videos that are covered.

@@ -2,12 +2,14 @@
   // The buttons that switch between pages of tiles.
   import { tick } from 'svelte';
 
+  import { peopleText } from '../../features/participants/en';
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import Tooltip from '../../ui/Tooltip.svelte';
 
   let { page, pages, onpage }: { page: number; pages: number; onpage: (page: number) => void } = $props();
 
+  const place = $derived(page / (pages - 1));
   let back: HTMLButtonElement | undefined = $state();
   let next: HTMLButtonElement | undefined = $state();
   /** Set only by the buttons, since the number of pages changes whenever people come and go. */
@@ -35,8 +37,15 @@
   >
     <Icon name="back" size={20} />
   </button>
-  <span class="people"><Icon name="people" size={18} /></span>
-  <span>{text.controls.page(page + 1, pages)}</span>
+  <!-- A line shows the position, since "1 / 12" below a slide would seem to count its pages. -->
+  <span
+    class="people flex-row"
+    style:--place="{100 * (document.dir === 'rtl' ? 1 - place : place)}%"
+    style:--share="{100 / pages}%"
+  >
+    <Icon name="people" size={18} /><span class="truncate">{peopleText.title}</span>
+  </span>
+  <span class="visually-hidden">{text.controls.page(page + 1, pages)}</span>
   <span class="visually-hidden" role="status">{announcement}</span>
   <button
     type="button"
@@ -56,7 +65,7 @@
 <style>
   nav {
     gap: 0.3rem;
-    font-variant-numeric: tabular-nums;
+    min-width: 0;
     white-space: nowrap;
   }
 
@@ -74,13 +83,12 @@
   }
 
   .people {
-    display: none;
-  }
-
-  /* On a phone, the pager is centred below the slides, and would seem to turn them. */
-  @media (max-width: 560px) {
-    .people {
-      display: flex;
-    }
+    gap: 0.3rem;
+    min-width: 0;
+    padding-block: 0.3rem;
+    background:
+      linear-gradient(currentcolor 0 0) var(--place) 100% / max(8px, var(--share)) 2px no-repeat,
+      linear-gradient(var(--line) 0 0) 0 100% / 100% 2px no-repeat;
+    font-size: 0.86rem;
   }
 </style>

@@ -10,15 +10,11 @@
   import type { Call } from '../call.svelte';
   import type { Tile } from './tiles';
   import { DOUBLE_TAP, MAX_SCALE, moved, zoomedPicture, type Move, type Point } from './zoom';
-  import { followZoom } from './zoom-gestures';
+  import { followZoom, moveOfKey, ZOOM_STEP } from './zoom-gestures';
 
   /** `ratio` is the video's aspect ratio. */
   let { call, tile, rect, ratio }: { call: Call; tile: Tile; rect: Rect; ratio: number | undefined } = $props();
 
-  /** The factor of a button press. */
-  const STEP = 1.5;
-  /** How far an arrow key pans, in pixels. */
-  const PAN_PX = 60;
   /** The minimum tile size for the zoom buttons. A smaller tile only has the one for full screen. */
   const BUTTONS_PX = 260;
   const words = text.zoom;
@@ -41,12 +37,9 @@
   });
 
   function onkeydown(event: KeyboardEvent): void {
-    if (event.ctrlKey || event.metaKey || event.altKey) return;
-    const factor = { '+': STEP, '=': STEP, '-': 1 / STEP, '0': 0 }[event.key];
-    const [x, y] = { ArrowLeft: [1, 0], ArrowRight: [-1, 0], ArrowUp: [0, 1], ArrowDown: [0, -1] }[event.key] ?? [];
-    if (factor !== undefined) zoomBy(factor);
-    else if (x === undefined || y === undefined) return;
-    else onmove({ from: centre, to: { x: centre.x + x * PAN_PX, y: centre.y + y * PAN_PX }, factor: 1 });
+    const move = moveOfKey(event, centre);
+    if (move === undefined) return;
+    onmove(move);
     event.preventDefault();
   }
 </script>
@@ -91,11 +84,11 @@
   <div class="buttons over-video" role="group" aria-label={words.title} aria-describedby={id}>
     <span {id} hidden>{words.keys}</span>
     {#if rect.width >= BUTTONS_PX}
-      {@render button('zoom-out', 'minus', words.out, () => zoomBy(1 / STEP), zoom.scale === 1)}
+      {@render button('zoom-out', 'minus', words.out, () => zoomBy(1 / ZOOM_STEP), zoom.scale === 1)}
       <button type="button" title={words.fit} data-testid="zoom-level" onclick={() => zoomBy(0)} {onkeydown}>
         {words.level(zoom.scale)}<span class="visually-hidden">{words.fit}</span>
       </button>
-      {@render button('zoom-in', 'plus', words.in, () => zoomBy(STEP), zoom.scale === MAX_SCALE)}
+      {@render button('zoom-in', 'plus', words.in, () => zoomBy(ZOOM_STEP), zoom.scale === MAX_SCALE)}
     {/if}
     {@render button(
       'maximize',

@@ -139,6 +139,7 @@
         <parts.SlideLayer
           {call}
           key={tile.key}
+          isAside={arrangement.hasSlide && index > 0}
           whiteboard={tile.whiteboard}
           rect={{ ...rect, height: rect.height - inset }}
         />
@@ -187,6 +188,7 @@
     {#if parts}<parts.Divider {divider} onshare={(share) => call.view.setShare(divider.name, share)} />{/if}
   {/each}
 </div>
+{#if parts}<parts.Newest {call} />{/if}
 {#if parts && arrangement.isMaximized}<parts.Maximized onexit={() => (call.view.maximized = undefined)} />{/if}
 
 <style>

@@ -70,6 +70,10 @@ export interface Wanted {
   layout: LayoutName;
   /** Whether the user listens to a lecture. */
   isLecture?: boolean;
+  /** Whether slides or shared screens are large, if there are both. */
+  front?: 'slides' | 'screen';
+  /** The user holds a phone sideways, which has no room for people beside a slide or a screen. */
+  isSideways?: boolean;
   /** The keys of the tiles that are pinned or in the spotlight, in their order. */
   large: readonly string[];
   /** The active or most recent speaker; never the local participant. */
@@ -185,11 +189,13 @@ interface Group {
 }
 
 /** Splits the tiles into non-empty groups of equal tile size, largest size first. */
-function groupsOf({ tiles, layout, isLecture, large, speaker }: Wanted): Group[] {
+function groupsOf({ tiles, layout, isLecture, front, isSideways, large, speaker }: Wanted): Group[] {
   const chosen = large.flatMap((key) => tiles.find((tile) => tile.key === key) ?? []).slice(0, MAX_TILES);
   const pinnedScreens = chosen.filter(({ source }) => source === 'screen');
   const allScreens = layout === 'grid' ? [] : tiles.filter(({ source }) => source === 'screen');
-  const screens = pinnedScreens.length > 0 ? pinnedScreens : allScreens.slice(0, MAX_TILES);
+  const inFront = allScreens.filter((tile) => (tile.whiteboard?.slides === undefined) !== (front === 'slides'));
+  const screens = ([pinnedScreens, inFront].find(({ length }) => length > 0) ?? allScreens).slice(0, MAX_TILES);
+  if (isSideways === true && layout === 'auto' && screens.length > 0) return [{ name: 'screens', tiles: screens }];
   let people = chosen.filter(({ source }) => source === 'camera');
   const followsSpeaker = layout === 'auto' ? isLecture === true && screens.length === 0 : layout !== 'grid';
   if (people.length === 0 && followsSpeaker) people = speakerOf(tiles, speaker);

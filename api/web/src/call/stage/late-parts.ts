@@ -1,5 +1,6 @@
 // The parts of the call's page that are not needed to join a call. They form one chunk.
 import { leftOutText, otherDeviceText } from '../../features/participants/en-live';
+import { pollPanelText } from '../../features/polls/en-live';
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
@@ -11,8 +12,8 @@ export { default as HostPrompts } from '../../features/moderation/HostPrompts.sv
 export { default as RoleNotice } from '../../features/moderation/RoleNotice.svelte';
 export { default as SpotlightNotice } from '../../features/moderation/SpotlightNotice.svelte';
 export { default as AwayAnnouncement } from '../../features/participants/AwayAnnouncement.svelte';
+export { default as PollPrompt } from '../../features/polls/PollPrompt.svelte';
 export { default as HandNotices } from '../../features/reactions/HandNotices.svelte';
-export { default as Reactions } from '../../features/reactions/Reactions.svelte';
 export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
 export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';
@@ -31,9 +32,16 @@ export { default as PlatformNotices } from '../PlatformNotices.svelte';
 export { default as Divider } from './Divider.svelte';
 export { default as Maximized } from './Maximized.svelte';
 export { default as MirrorCover } from './MirrorCover.svelte';
+export { default as Newest } from './Newest.svelte';
 export { default as Pager } from './Pager.svelte';
 export { default as ScreenLayer } from './ScreenLayer.svelte';
 export { default as SlideLayer } from './SlideLayer.svelte';
+export { default as StageReactions } from './StageReactions.svelte';
 
 export const loadTexts = (): Promise<void> =>
-  translateGroups({ leftOut: leftOutText, otherDevice: otherDeviceText, webinar: webinarText });
+  translateGroups({
+    leftOut: leftOutText,
+    otherDevice: otherDeviceText,
+    pollPanel: pollPanelText,
+    webinar: webinarText,
+  });

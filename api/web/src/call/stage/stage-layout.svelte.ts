@@ -3,6 +3,7 @@ import { spotlights } from '@plenary/client';
 import { SvelteMap } from 'svelte/reactivity';
 
 import type { Call } from '../call.svelte';
+import { SIDEWAYS } from '../panels/sheet';
 import { arrange } from './arrangement';
 import { WIDESCREEN, type Area } from './layout';
 import { NO_SEATS } from './seats';
@@ -32,7 +33,7 @@ export class StageLayout {
   readonly arrangement = $derived.by(() => {
     const { view, roster, webinar, permissions, isJoined } = this.call;
     const [tiles, area] = isJoined ? [this.call.tiles, this.area] : [[PLACEHOLDER], PLACEHOLDER_AREA];
-    const { layout, speaker, recent, page, shares, maximized } = view;
+    const { layout, speaker, recent, page, shares, maximized, front } = view;
     const large = [...view.pins, ...spotlights(roster.participants).map(({ id }) => `${id}/camera`)];
     const unlisted = webinar.hasStage ? 0 : roster.count - roster.participants.size;
     const isListener = roster.self?.role === 'attendee' && roster.self.breakout_room === undefined;
@@ -45,6 +46,8 @@ export class StageLayout {
         large,
         layout,
         isLecture,
+        front,
+        isSideways: SIDEWAYS.current,
         speaker,
         recent,
         seats: this.#seats,

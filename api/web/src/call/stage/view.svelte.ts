@@ -13,6 +13,8 @@ export class View {
   shares = $state.raw<Shares>(loadPrefs().shares);
   /** The key of the shared screen that has the whole window. */
   maximized = $state<string | undefined>();
+  /** What has the stage while there are both slides and a shared screen. */
+  front = $state<'slides' | 'screen'>('screen');
   /** The requested page, counted from 0. */
   page = $state(0);
   /** The active or most recent speaker; never the local participant. */

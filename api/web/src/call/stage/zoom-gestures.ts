@@ -1,4 +1,4 @@
-// Turns pinches, drags, double taps and the wheel into changes of a shared screen's zoom.
+// Turns pinches, drags, double taps, the wheel and keys into changes of a screen's or slide's zoom.
 import { isControl } from './stage-touches';
 import type { Move, Point } from './zoom';
 
@@ -6,6 +6,8 @@ interface Handlers {
   onmove: (move: Move) => void;
   /** A double tap or a double click. */
   ontoggle: (at: Point) => void;
+  /** Whether the wheel moves the picture, and zooms only with Ctrl. If set, the wheel also works while drawing. */
+  scrolls?: () => boolean;
 }
 
 /** The longest time and distance between the two taps of a double tap. A longer movement is no tap. */
@@ -14,17 +16,22 @@ const TAP_PX = 24;
 /** The wheel movement that doubles the scale. A pinch on a touchpad arrives as a small wheel movement with Ctrl. */
 const WHEEL_PX = 300;
 const TOUCHPAD_PX = 80;
+/** The factor of a button or a key. */
+export const ZOOM_STEP = 1.5;
+/** How far an arrow key pans, in pixels. */
+const PAN_PX = 60;
 
 const distance = (a: Point, b: Point): number => Math.hypot(a.x - b.x, a.y - b.y);
 const middle = (a: Point, b: Point): Point => ({ x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 });
 
 /** Listens until the returned function is called. */
-export function followZoom(surface: HTMLElement, { onmove, ontoggle }: Handlers): () => void {
+export function followZoom(surface: HTMLElement, { onmove, ontoggle, scrolls }: Handlers): () => void {
   const stop = new AbortController();
   const on = <Type extends keyof HTMLElementEventMap>(
     type: Type,
     listener: (event: HTMLElementEventMap[Type]) => void,
-  ): void => surface.addEventListener(type, listener, { signal: stop.signal, passive: false });
+    capture = false,
+  ): void => surface.addEventListener(type, listener, { signal: stop.signal, passive: false, capture });
   const pointOf = ({ clientX, clientY }: MouseEvent): Point => {
     const { left, top } = surface.getBoundingClientRect();
     return { x: clientX - left, y: clientY - top };
@@ -59,13 +66,27 @@ export function followZoom(surface: HTMLElement, { onmove, ontoggle }: Handlers)
   on('pointercancel', ({ pointerId }) => pointers.delete(pointerId));
   // On other tiles, a double click pins the tile.
   on('dblclick', (event) => isControl(event) || event.stopPropagation());
-  on('wheel', (event) => {
-    if (isControl(event)) return;
+  const onwheel = (event: WheelEvent): void => {
+    if (scrolls === undefined && isControl(event)) return;
     event.preventDefault();
+    event.stopPropagation();
     const at = pointOf(event);
+    if (!event.ctrlKey && scrolls?.() === true)
+      return onmove({ from: at, to: { x: at.x, y: at.y - event.deltaY }, factor: 1 });
     // A notch of a mouse wheel with Ctrl would otherwise jump too far.
     const doublings = Math.max(-0.5, Math.min(0.5, -event.deltaY / (event.ctrlKey ? TOUCHPAD_PX : WHEEL_PX)));
     onmove({ from: at, to: at, factor: 2 ** doublings });
-  });
+  };
+  on('wheel', onwheel, true);
   return () => stop.abort();
+}
+
+/** The move of a key: plus, minus and 0 zoom, and the arrows pan. */
+export function moveOfKey({ key, ctrlKey, metaKey, altKey }: KeyboardEvent, centre: Point): Move | undefined {
+  if (ctrlKey || metaKey || altKey) return undefined;
+  const factor = { '+': ZOOM_STEP, '=': ZOOM_STEP, '-': 1 / ZOOM_STEP, '0': 0 }[key];
+  if (factor !== undefined) return { from: centre, to: centre, factor };
+  const [x, y] = { ArrowLeft: [1, 0], ArrowRight: [-1, 0], ArrowUp: [0, 1], ArrowDown: [0, -1] }[key] ?? [];
+  if (x === undefined || y === undefined) return undefined;
+  return { from: centre, to: { x: centre.x + x * PAN_PX, y: centre.y + y * PAN_PX }, factor: 1 };
 }

@@ -3,7 +3,8 @@
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
 
-  let { breakouts }: { breakouts: BreakoutState } = $props();
+  /** `onclosed` is called when the rooms close. */
+  let { breakouts, onclosed }: { breakouts: BreakoutState; onclosed: () => void } = $props();
 
   const words = breakoutsText.announcements;
   /** The remaining seconds at which a warning is announced. */
@@ -17,6 +18,12 @@
       (room) => (announcement = room === undefined ? words.inMainRoom : words.inRoom(room.name)),
     ),
   );
+
+  let wasOpen = false;
+  $effect(() => {
+    if (wasOpen && !breakouts.isOpen) onclosed();
+    wasOpen = breakouts.isOpen;
+  });
 
   $effect(() => {
     const { closesAt, isOpen } = breakouts;

@@ -29,6 +29,24 @@ it('sends with Enter, and starts a new line with Shift+Enter', async () => {
   expect(await valueOf('chat-field')).toBe('');
 });
 
+it("doesn't ask those who may not write to say hello", async () => {
+  await joinAs('attendee');
+  await setSettings({ denied: ['chat'] });
+  await click('open-chat');
+  await screen.findByText('No messages yet.');
+});
+
+it('shows a message to all rooms in full, until the rooms close', async () => {
+  await joinAs('attendee');
+  const rooms = [{ id: 'room', name: 'Room' }];
+  await push({ type: 'breakout_rooms', rooms, open: true });
+  await receive({ to_all_rooms: true });
+  await shows('notices', 'hello');
+  expect(screen.getByTestId('notices').closest('.whole')).not.toBeNull();
+  await push({ type: 'breakout_rooms', rooms });
+  expect(textsOf('notices', '.banner')).toEqual([]);
+});
+
 it('announces an unread message, and shows its links and emphasis but no HTML', async () => {
   await joinAs('attendee');
   await receive({ message: 'Good <b>morning</b>, see https://example.org/a\nand **more**' });

@@ -1,4 +1,4 @@
-// English texts for creating polls and voting. They are loaded with the panel.
+// English texts for creating polls and voting. They are loaded on demand.
 import { list, number } from '../../text/english';
 
 export const pollPanelText = {
@@ -25,6 +25,7 @@ export const pollPanelText = {
   vote: 'Vote',
   change: 'Change vote',
   withdraw: 'Withdraw vote',
+  voted: 'Your vote is in.',
   counted: "Your vote is in. You'll see the results when the host shares them.",
   countedForNow: "Your vote is in. You'll see the results when the poll closes.",
   /** Shown after the poll has closed. */

@@ -1,9 +1,9 @@
 import type { PollInfo } from '@plenary/client';
-import { fireEvent, screen, waitFor } from '@testing-library/svelte/pure';
+import { cleanup, fireEvent, screen, waitFor } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
 import { failOver, joinAs, MEETING, push } from '../../testing/call';
-import { click, clickRole, fill, hasFocus, press, shows, textsOf, user, valueOf } from '../../testing/page';
+import { click, clickRole, fill, hasFocus, isGone, press, shows, textsOf, user, valueOf } from '../../testing/page';
 import { server } from '../../testing/server';
 
 const DAYS = ['Monday', 'Sunday', 'Friday'];
@@ -82,9 +82,41 @@ it('announces a poll, keeps a choice while the panel is closed, and lets an atte
   expect(await server.received(VOTE)).toEqual({ choices: [2] });
 });
 
+it('keeps a ballot on screen until it is answered, without taking the focus from the chat', async () => {
+  await joinAs('attendee');
+  await click('open-chat');
+  const field = await screen.findByRole('textbox');
+  await user.type(field, 'Hel');
+  await push({ type: 'polls', polls: [POLL, { ...POLL, id: 'poll_2', question: 'Which room?' }] });
+  await shows('poll-prompt', 'Which day?');
+  await user.keyboard('lo');
+  expect(field).toHaveProperty('value', 'Hello');
+  await clickRole('radio', 'Friday');
+  await click('submit-vote');
+  expect(await server.received(VOTE)).toEqual({ choices: [2] });
+  await shows('poll-prompt', 'Which room?');
+  await push({ type: 'polls', polls: [{ ...POLL, id: 'poll_2', status: 'closed' }] });
+  await isGone('poll-prompt');
+});
+
+it('shows a ballot again after a reload, unless it was dismissed', async () => {
+  const reload = async (): Promise<void> => {
+    cleanup();
+    await joinAs('attendee');
+    await push({ type: 'polls', reset: true, polls: [POLL] });
+  };
+  await reload();
+  await reload();
+  await click('dismiss-poll');
+  expect(textsOf('poll-prompt')).toEqual([]);
+  await reload();
+  expect(textsOf('poll-prompt')).toEqual([]);
+});
+
 it('gives a host a ballot only on request, and shows the results of a closed poll', async () => {
   await joinAs('host');
   await push({ type: 'polls', polls: [POLL] });
+  expect(textsOf('poll-prompt')).toEqual([]);
   await click('open-activities');
   expect([textsOf('vote'), textsOf('tab-polls')]).toEqual([[], ['Polls']]);
   await click('panel-menu');

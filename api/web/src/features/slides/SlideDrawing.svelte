@@ -1,13 +1,15 @@
 <script lang="ts">
   // The drawings on a page. Most decks have none, so the large editor is loaded only when it is needed.
-  import { OpenWhiteboard, SLIDE_LIMITS } from '@plenary/client';
+  import { OpenWhiteboard } from '@plenary/client';
 
   import type { Notices } from '../../ui/notices.svelte';
   import type { Rect } from '../../ui/rect';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import PictureLayer from '../whiteboards/PictureLayer.svelte';
   import WhiteboardEditor from '../whiteboards/WhiteboardEditor.svelte';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
+  import { topOf, visiblePart } from './page-area';
 
   interface Props {
     whiteboards: WhiteboardState;
@@ -18,15 +20,19 @@
     page: number;
     label: string;
     canDraw: boolean;
-    /** The rectangle of the page on the stage. */
-    rect: Rect;
+    /** The rectangle of the page, relative to the room for it. */
+    picture: Rect;
+    /** The rectangle of that room on the stage. */
+    room: Rect;
   }
 
-  let { whiteboards, deck, page, canDraw, rect, ...rest }: Props = $props();
+  let { whiteboards, deck, page, canDraw, picture, room, ...rest }: Props = $props();
 
   /** Derived, so that the deck is not opened again with each turn. */
   const id = $derived(deck);
   const meeting = $derived(whiteboards.meeting);
+  /** The editor covers only this, since a phone has no memory for a canvas as large as a zoomed page. */
+  const part = $derived(visiblePart(picture, room));
   let needsEditor = $state(false);
 
   $effect(() => {
@@ -42,13 +48,16 @@
 </script>
 
 {#if needsEditor}
-  <WhiteboardEditor
-    {...rest}
-    {whiteboards}
-    whiteboard={id}
-    {canDraw}
-    {rect}
-    over={Math.max(rect.width, rect.height)}
-    top={(page - 1) * SLIDE_LIMITS.pitch}
-  />
+  <PictureLayer picture={part}>
+    <WhiteboardEditor
+      {...rest}
+      {whiteboards}
+      whiteboard={id}
+      {canDraw}
+      rect={{ ...part, left: room.left + picture.left + part.left, top: room.top + picture.top + part.top }}
+      hidden={part}
+      over={Math.max(picture.width, picture.height)}
+      top={topOf(page)}
+    />
+  </PictureLayer>
 {/if}

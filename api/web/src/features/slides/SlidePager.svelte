@@ -53,6 +53,7 @@
 <style>
   div {
     flex: none;
+    flex-direction: var(--pager-direction, row);
   }
 
   div :global([aria-disabled='true']) {

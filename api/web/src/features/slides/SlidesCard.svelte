@@ -7,6 +7,7 @@
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import { whiteboardsText } from '../whiteboards/en';
   import { importPdf, imports } from './import.svelte';
+  import PdfButton from './PdfButton.svelte';
   import SlideList from './SlideList.svelte';
 
   let { api, meeting }: { api: Api; meeting: string } = $props();
@@ -39,7 +40,8 @@
 
 <Card title={whiteboardsText.slides} testid="slides-card">
   <SlideList {decks} latest={imports.get(id)} onfile={(file) => void add(file)}>
-    {#snippet actions(deck)}
+    {#snippet actions(deck, ready)}
+      {#if ready > 0}<PdfButton slides={Slides.of(api, id)} {deck} hasAll />{/if}
       <ConfirmButton
         label={words.delete}
         question={words.deleteQuestion(deck.name)}

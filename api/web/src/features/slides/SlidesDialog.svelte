@@ -25,13 +25,15 @@
     notices: Notices;
     /** Attaches a file to the chat. */
     onchat: (file: File) => void;
+    /** Opens the dialog for a PDF instead of this one. */
+    onpdf: () => void;
     onclose: () => void;
   }
 
   const props: Props = $props();
   // An import outlives the dialog, and can't read its props afterwards.
   // svelte-ignore state_referenced_locally
-  const { whiteboards, roster, permissions, notices, onchat, onclose } = props;
+  const { whiteboards, roster, permissions, notices, onchat, onpdf, onclose } = props;
   const { meeting } = whiteboards;
   const slides = new Slides(meeting);
 
@@ -121,7 +123,7 @@
         <ActionMenu
           {notices}
           label={whiteboardsText.options(deck.name)}
-          actions={deckActions({ whiteboards, roster, permissions }, deck)}
+          actions={deckActions({ whiteboards, roster, permissions }, deck, onpdf)}
           testids={{ button: 'deck-menu', menu: 'deck-actions' }}
         />
       {/snippet}

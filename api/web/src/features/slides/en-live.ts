@@ -22,12 +22,32 @@ export const slidesText = {
   incomplete: (ready: number, pages: number) =>
     `Slides added: ${number(ready)} of ${number(pages)}. Choose the file again to add the rest.`,
   draw: 'Draw on the slide',
+  pointer: 'Laser pointer',
+  fitWidth: 'Fit to width',
+  thumbnails: 'Thumbnails',
+  isLast: 'This is the last slide.',
+  /** On a small slide, while a shared screen is large. */
+  enlarge: 'Show slides',
   save: 'Download this slide (PNG)',
   text: 'Text of the slide',
   noText: 'This slide has no text.',
   notLoaded: "Can't load this slide. Trying again…",
   notTurned: "The slide wasn't changed",
   notAdded: "The slides weren't all added",
+
+  pdf: {
+    action: 'Download PDF',
+    /** The action of those who may also send the file. */
+    actionOfHosts: 'Download or hand out PDF',
+    title: (name: string) => `${name} as PDF`,
+    allPages: 'The PDF has all slides, even if some have not been shown.',
+    shownPages: 'The PDF has the slides that have been shown to you.',
+    withDrawings: 'Include drawings',
+    download: 'Download',
+    handOut: 'Hand out in chat',
+    handOutHint: 'After the meeting, files from the chat are in the recap.',
+    failed: "The PDF couldn't be created. Check your internet connection, and try again.",
+  },
 
   refusals: {
     notPdf: 'Only PDF files can be presented. Export your slides as PDF, and try again.',

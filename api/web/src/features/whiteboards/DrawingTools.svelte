@@ -6,7 +6,7 @@
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { whiteboardsText } from './en';
-  import { COLOURS, TOOLS } from './pen';
+  import { COLOURS, TOOLS, type Tool } from './pen';
   import type { WhiteboardState } from './whiteboards.svelte';
 
   let { whiteboards, roster, permissions }: { whiteboards: WhiteboardState; roster: Roster; permissions: Permissions } =
@@ -16,6 +16,16 @@
   const sharer = $derived(roster.participants.get(whiteboards.drawingOn?.participant ?? ''));
   const deck = $derived(whiteboards.shown?.id === whiteboards.drawingOnSlides ? whiteboards.shown : undefined);
   const drawing = $derived(sharer && whiteboards.drawsOn(sharer.id) ? whiteboards.annotationOf(sharer.id) : deck);
+
+  /** The highlighter and the other tools each keep their colour. This is the one that is not in use. */
+  let otherColour: string = COLOURS.yellow;
+
+  function take(tool: Tool): void {
+    let { colour } = whiteboards.pen;
+    if ((tool === 'highlighter') !== (whiteboards.pen.tool === 'highlighter'))
+      [colour, otherColour] = [otherColour, colour];
+    whiteboards.take({ tool, colour });
+  }
 </script>
 
 {#if drawing && permissions.denial('draw') === undefined}
@@ -31,7 +41,7 @@
           title={words.tools[tool]}
           aria-pressed={whiteboards.pen.tool === tool}
           data-testid="tool-{tool}"
-          onclick={() => whiteboards.take({ tool })}
+          onclick={() => take(tool)}
         >
           <Icon name={icon} size={20} />
         </button>

@@ -27,6 +27,7 @@
     over?: number;
     /** When annotating a slide: its top edge, in drawing coordinates. */
     top?: number;
+    hidden?: EditorSettings['hidden'];
     /** The id of the participant whose view the others follow. */
     presenter?: string | undefined;
     /** Becomes false when the user draws, scrolls or zooms. */
@@ -44,6 +45,7 @@
     rect,
     over,
     top = 0,
+    hidden,
     presenter,
     follows = $bindable(true),
   }: Props = $props();
@@ -76,6 +78,7 @@
     rect,
     over,
     top,
+    hidden,
     pen: whiteboards.pen,
     presenter,
     isPresenting: presenter === roster.selfId,

@@ -50,7 +50,14 @@ export const whiteboardsText = translated('whiteboards', {
   /** Drawings on shared screens. */
   annotations: {
     start: 'Draw on the screen',
-    tools: { freedraw: 'Pen', arrow: 'Arrow', rectangle: 'Rectangle', text: 'Text', eraser: 'Eraser' },
+    tools: {
+      freedraw: 'Pen',
+      highlighter: 'Highlighter',
+      arrow: 'Arrow',
+      rectangle: 'Rectangle',
+      text: 'Text',
+      eraser: 'Eraser',
+    },
     colours: { red: 'Red', yellow: 'Yellow', green: 'Green', blue: 'Blue', black: 'Black' },
     undo: 'Undo',
     done: 'Done',

@@ -1,8 +1,8 @@
-// The tools and colours for annotating shared screens.
+// The tools and colours for annotating shared screens and slides.
 import type { IconName } from '../../ui/icons';
 
-/** Excalidraw's tool names. */
-export type Tool = 'freedraw' | 'arrow' | 'rectangle' | 'text' | 'eraser';
+/** Excalidraw's tool names. The highlighter is its pen, with a broad and translucent stroke. */
+export type Tool = 'freedraw' | 'highlighter' | 'arrow' | 'rectangle' | 'text' | 'eraser';
 
 export interface Pen {
   /** A `Tool`, or another Excalidraw tool selected by its shortcut. */
@@ -13,6 +13,7 @@ export interface Pen {
 
 export const TOOLS: readonly { tool: Tool; icon: IconName }[] = [
   { tool: 'freedraw', icon: 'edit' },
+  { tool: 'highlighter', icon: 'highlighter' },
   { tool: 'arrow', icon: 'arrow' },
   { tool: 'rectangle', icon: 'rectangle' },
   { tool: 'text', icon: 'text' },

@@ -35,6 +35,8 @@ export class WhiteboardState {
   drawingOnSlides = $state<string | undefined>();
   /** A file that was dropped on the call, until the user chooses whether to present it. */
   droppedSlides = $state.raw<File | undefined>();
+  /** The deck that the dialog for a PDF is about. */
+  exported = $state.raw<WhiteboardInfo | undefined>();
   /** The annotation tool and colour. */
   pen = $state.raw<Pen>({ tool: 'freedraw', colour: COLOURS.red });
   /** Set if the user has closed the shared whiteboard (`id` is undefined) or opened a different one. */

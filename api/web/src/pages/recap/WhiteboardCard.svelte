@@ -1,8 +1,9 @@
 <script lang="ts">
   // A whiteboard as a picture. Of a deck, it shows one page at a time, with the drawings on it.
-  import type { Recap, SlideInfo, WhiteboardInfo } from '@plenary/client';
+  import type { Recap, SlideInfo, Slides, WhiteboardInfo } from '@plenary/client';
 
   import Picture from '../../features/files/Picture.svelte';
+  import PdfButton from '../../features/slides/PdfButton.svelte';
   import SlidePager from '../../features/slides/SlidePager.svelte';
   import SlideText from '../../features/slides/SlideText.svelte';
   import { converted } from '../../features/whiteboards/whiteboard-file';
@@ -15,10 +16,11 @@
   /** `slides` has the pages of a deck that the user may read. */
   let {
     recap,
+    decks,
     whiteboard,
     slides,
     save,
-  }: { recap: Recap; whiteboard: WhiteboardInfo; slides: readonly SlideInfo[]; save: Save } = $props();
+  }: { recap: Recap; decks: Slides; whiteboard: WhiteboardInfo; slides: readonly SlideInfo[]; save: Save } = $props();
 
   const words = recapText.whiteboards;
   const { id, name } = $derived(whiteboard);
@@ -36,6 +38,7 @@
 
 <Card title={name} testid="recap-whiteboard">
   {#snippet actions()}
+    {#if slide}<PdfButton slides={decks} deck={whiteboard} hasAll={slides.length === pages} />{/if}
     {#each ['png', 'svg', 'excalidraw'] as const as format (format)}
       <DownloadButton label={words[format]} testid="download-{format}" save={() => download(format)} />
     {/each}

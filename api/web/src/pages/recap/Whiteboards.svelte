@@ -37,7 +37,7 @@
   {#snippet empty()}<Empty icon="whiteboard" title={recapText.gone} />{/snippet}
   {#snippet children(whiteboards)}
     {#each whiteboards as whiteboard (whiteboard.id)}
-      <WhiteboardCard {recap} {whiteboard} slides={whiteboard.readable} {save} />
+      <WhiteboardCard {recap} decks={slides} {whiteboard} slides={whiteboard.readable} {save} />
     {/each}
   {/snippet}
 </PagedView>

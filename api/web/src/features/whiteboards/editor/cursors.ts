@@ -20,6 +20,8 @@ export class Cursors {
     private readonly nameOf: (participant: string) => string | undefined,
   ) {
     this.#unsubscribe = whiteboard.on('pointer', (pointer) => {
+      // A slide shows this pointer itself, also without the editor.
+      if (pointer.tool === 'dot') return;
       this.#pointers.set(pointer.participant, { pointer, at: performance.now() });
       if (this.#isOutdated) return;
       this.#isOutdated = true;

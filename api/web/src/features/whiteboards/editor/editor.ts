@@ -18,12 +18,12 @@ import { createRoot, type Root } from 'react-dom/client';
 import { language } from '../../../text';
 import { localeOf } from '../../../text/locale';
 import type { Rect } from '../../../ui/rect';
+import type { ChannelMeeting } from '../channel';
 import type { Pen } from '../pen';
 import type { DrawnElement, WhiteboardView } from '../whiteboards.svelte';
 import { Cursors } from './cursors';
 import { Scene } from './scene';
 import { SceneImages, type ImageStore } from './scene-images';
-import type { ViewMeeting } from './view-channel';
 import { Viewport } from './viewport';
 
 const CODES = languages.map(({ code }) => code);
@@ -43,6 +43,8 @@ export interface EditorSettings {
   over?: number | undefined;
   /** The top edge of a fixed view, in drawing coordinates. */
   top: number;
+  /** How much of a zoomed slide lies left of and above the editor, in pixels. */
+  hidden?: { left: number; top: number } | undefined;
   /** The tool for annotations. On a whiteboard, Excalidraw shows its own tools. */
   pen: Pen;
   /** The id of the participant whose view the others follow, and whether that is the user. */
@@ -60,7 +62,7 @@ export interface EditorContext extends ImageStore {
   toolChosen: (tool: string) => void;
   /** Called when the user stops following, by drawing, scrolling or zooming. */
   viewLeft: () => void;
-  meeting: ViewMeeting;
+  meeting: ChannelMeeting;
 }
 
 /** The width of a shared screen in drawing coordinates, whatever its displayed size. */
@@ -69,6 +71,9 @@ const PICTURE_WIDTH = 1600;
 /** Excalidraw draws pen strokes several times as wide as other lines. */
 const PEN_WIDTH = 4;
 const LINE_WIDTH = 8;
+const HIGHLIGHTER_WIDTH = 9;
+/** In percent. */
+const HIGHLIGHTER_OPACITY = 40;
 
 /** The maximum number of selected elements reported to other participants. */
 const MAX_SELECTED = 50;
@@ -126,12 +131,13 @@ export class Editor implements WhiteboardView {
     this.settings = settings;
     this.#render();
     if (settings.rect !== before.rect) this.#api?.refresh();
-    if (settings.over !== before.over || settings.top !== before.top) this.#fit();
+    if (JSON.stringify(fixedView(settings)) !== JSON.stringify(fixedView(before))) this.#fit();
     // Undo must not change a slide that is no longer visible.
     if (settings.top !== before.top) this.#api?.history.clear();
     this.#viewport?.setPresenter(settings.presenter, settings.isPresenting);
     if (settings.follows && !before.follows) this.#viewport?.resume();
     if (settings.pen !== before.pen || settings.canDraw !== before.canDraw) this.#takePen();
+    else if (settings.over !== before.over) this.#setStroke();
   }
 
   /** The rendered elements, for tests and bug reports. Undefined until the editor is ready. */
@@ -198,8 +204,8 @@ export class Editor implements WhiteboardView {
     },
     generateIdForFile: (image) => this.#images?.upload(image) ?? '',
     onScrollChange: (x, y, zoom) => {
-      const { over, top } = this.settings;
-      if (over !== undefined && (x !== 0 || y !== -top || zoom.value !== over / PICTURE_WIDTH)) this.#fit();
+      const fixed = fixedView(this.settings);
+      if (x !== fixed.scrollX || y !== fixed.scrollY || zoom.value !== fixed.zoom.value) this.#fit();
     },
   };
 
@@ -221,7 +227,7 @@ export class Editor implements WhiteboardView {
   #initialState(): Partial<AppState> {
     if (this.settings.over === undefined) return {};
     return {
-      ...this.#view,
+      ...fixedView(this.settings),
       viewBackgroundColor: 'transparent',
       currentItemStrokeColor: this.settings.pen.colour,
       currentItemStrokeWidth: PEN_WIDTH,
@@ -230,14 +236,8 @@ export class Editor implements WhiteboardView {
     };
   }
 
-  /** The scroll position and zoom that match the video below. */
-  get #view(): Pick<AppState, 'scrollX' | 'scrollY' | 'zoom'> {
-    const value = (this.settings.over ?? PICTURE_WIDTH) / PICTURE_WIDTH;
-    return { scrollX: 0, scrollY: -this.settings.top, zoom: { value: value as NormalizedZoomValue } };
-  }
-
   #fit(): void {
-    if (this.settings.over !== undefined) this.#api?.updateScene({ appState: this.#view });
+    if (this.settings.over !== undefined) this.#api?.updateScene({ appState: fixedView(this.settings) });
   }
 
   /** Applies Plenary's tool when annotating. It stays selected until the user chooses another. */
@@ -245,19 +245,38 @@ export class Editor implements WhiteboardView {
     const { over, canDraw, pen } = this.settings;
     this.#hasPen = false;
     if (over === undefined || !canDraw) return;
+    this.#setStroke();
+    this.#api?.setActiveTool({ type: toolOf(pen), locked: true });
+  }
+
+  #setStroke(): void {
+    const { over, canDraw, pen, rect, hidden } = this.settings;
+    if (over === undefined || !canDraw) return;
+    // On a zoomed slide, strokes get finer, so that they suit small text.
+    const scale = hidden === undefined ? 1 : Math.min(1, Math.max(rect.width, rect.height) / over);
+    const width = { freedraw: PEN_WIDTH, highlighter: HIGHLIGHTER_WIDTH }[pen.tool] ?? LINE_WIDTH;
     this.#api?.updateScene({
       appState: {
         currentItemStrokeColor: pen.colour,
-        currentItemStrokeWidth: pen.tool === 'freedraw' ? PEN_WIDTH : LINE_WIDTH,
+        currentItemStrokeWidth: Math.ceil(10 * width * scale) / 10,
+        currentItemOpacity: pen.tool === 'highlighter' ? HIGHLIGHTER_OPACITY : 100,
       },
     });
-    this.#api?.setActiveTool({ type: pen.tool as ToolType, locked: true });
   }
 
   #followTool(tool: string): void {
     const { over, canDraw, pen } = this.settings;
     if (over === undefined || !canDraw) return;
-    if (this.#hasPen && tool !== pen.tool) this.context.toolChosen(tool);
-    this.#hasPen ||= tool === pen.tool;
+    if (this.#hasPen && tool !== toolOf(pen)) this.context.toolChosen(tool);
+    this.#hasPen ||= tool === toolOf(pen);
   }
+}
+
+const toolOf = ({ tool }: Pen): ToolType => (tool === 'highlighter' ? 'freedraw' : (tool as ToolType));
+
+/** The scroll position and zoom that match the video or the slide below. */
+function fixedView({ over, top, hidden }: EditorSettings): Pick<AppState, 'scrollX' | 'scrollY' | 'zoom'> {
+  // Before its first layout, a slide has no size.
+  const value = ((over ?? 0) / PICTURE_WIDTH || 1) as NormalizedZoomValue;
+  return { scrollX: -(hidden?.left ?? 0) / value, scrollY: -top - (hidden?.top ?? 0) / value, zoom: { value } };
 }

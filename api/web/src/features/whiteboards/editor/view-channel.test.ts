@@ -1,7 +1,8 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
+import type { ChannelMeeting } from '../channel';
 import type { View } from './framing';
-import { ViewChannel, type ViewMeeting } from './view-channel';
+import { ViewChannel } from './view-channel';
 
 const VIEW: View = { box: [0, 0, 800, 600], zoom: 1 };
 
@@ -9,7 +10,7 @@ afterEach(() => void vi.useRealTimers());
 
 function open() {
   const [on, request, onview] = [vi.fn(() => vi.fn()), vi.fn(() => Promise.resolve()), vi.fn()];
-  const channel = new ViewChannel({ on, request } as unknown as ViewMeeting, 'board', onview);
+  const channel = new ViewChannel({ on, request } as unknown as ChannelMeeting, 'board', onview);
   const [[, listener]] = on.mock.calls as unknown as [[string, (message: object) => void]];
   const receive = (participant: string, payload: unknown): void =>
     listener({ participant, topic: 'whiteboard-view', payload });

@@ -2,8 +2,9 @@
 import { getCommonBounds } from '@excalidraw/excalidraw';
 import type { AppState, ExcalidrawImperativeAPI, NormalizedZoomValue } from '@excalidraw/excalidraw/types';
 
+import type { ChannelMeeting } from '../channel';
 import { frame, type View } from './framing';
-import { ViewChannel, type ViewMeeting } from './view-channel';
+import { ViewChannel } from './view-channel';
 
 export class Viewport {
   /** Set once the user has drawn, scrolled or zoomed. */
@@ -22,7 +23,7 @@ export class Viewport {
   /** `onleave` is called when the user takes over the view. */
   constructor(
     private readonly api: ExcalidrawImperativeAPI,
-    meeting: ViewMeeting,
+    meeting: ChannelMeeting,
     whiteboard: string,
     private readonly onleave: () => void,
   ) {
