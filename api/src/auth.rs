@@ -4,6 +4,7 @@ pub(crate) mod audit;
 pub(crate) mod calendar_feed;
 mod claims;
 mod code;
+pub(crate) mod confirmation_link;
 pub mod credential;
 mod file_link;
 mod guest;

@@ -34,6 +34,7 @@ pub(crate) mod questions;
 pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub mod recordings;
+pub(crate) mod registrations;
 pub(crate) mod revocation;
 pub(crate) mod scheduling;
 pub mod streams;
@@ -73,6 +74,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Background jobs", jobs::routes::endpoints()),
         tagged("Branding", branding::routes::endpoints()),
         tagged("Breakout rooms", breakouts::routes::endpoints()),
+        tagged("Breakout rooms", breakouts::plans::endpoints()),
         tagged("Calendar feeds", calendar_feeds::routes::endpoints()),
         tagged("Call quality", quality::routes::endpoints()),
         tagged("Captions", captions::routes::endpoints()),
@@ -99,6 +101,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Recordings", recordings::transcription::endpoints()),
         tagged("Recordings", summaries::routes::endpoints()),
         tagged("Recordings", recordings::shares::endpoints()),
+        tagged("Registrations", registrations::routes::endpoints()),
         tagged("Scheduling", scheduling::routes::endpoints()),
         tagged("Streams", streams::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),
@@ -139,6 +142,7 @@ impl From<FeatureRejection> for Problem {
             FeatureRejection::Poll(rejection) => rejection.into(),
             FeatureRejection::Question(rejection) => rejection.into(),
             FeatureRejection::Recording(rejection) => rejection.into(),
+            FeatureRejection::Registration(rejection) => rejection.into(),
             FeatureRejection::Stream(rejection) => rejection.into(),
             FeatureRejection::Webhook(rejection) => rejection.into(),
             FeatureRejection::Whiteboard(rejection) => rejection.into(),

@@ -14,7 +14,8 @@ use serde_json::json;
 
 /// The suffixes of the paths that need no token. The URL of a WHIP or WHEP session or of a calendar feed is
 /// itself the credential.
-const WITHOUT_TOKENS: [&str; 18] = [
+const WITHOUT_TOKENS: [&str; 19] = [
+    "/registrations/confirm",
     "/auth/login",
     "/auth/logout",
     "/auth/accept",
@@ -62,6 +63,7 @@ async fn forged_tokens_are_rejected_by_every_endpoint() {
     let endpoints: Vec<(String, &str)> = paths
         .filter(|(route, _)| !WITHOUT_TOKENS.iter().any(|end| route.ends_with(end)))
         .flat_map(|(route, item)| item.as_object().expect("methods").keys().map(|one| (one.to_uppercase(), &**route)))
+        .filter(|(method, route)| method != "POST" || !route.ends_with("/registrations"))
         .collect();
     assert!(endpoints.len() >= 100, "{}", endpoints.len());
     // A malformed recording id is rejected before the token is read.

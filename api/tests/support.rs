@@ -328,10 +328,12 @@ impl World {
     }
 
     pub(crate) async fn send(&self, request: Request<Body>) -> Answer {
+        let path = request.uri().path().to_owned();
         let (parts, body) = self.respond(request).await.into_parts();
         let bytes = to_bytes(body, 1 << 20).await.expect("a body");
-        let is_sound = parts.headers.get("content-type").is_some_and(|kind| kind.as_bytes().starts_with(b"audio/"));
-        let text = if is_sound { format!("{bytes:?}") } else { String::from_utf8(bytes.to_vec()).expect("a text") };
+        let kind = parts.headers.get("content-type").map_or(&[][..], |kind| kind.as_bytes());
+        let is_binary = kind.starts_with(b"audio/") || parts.status.is_success() && path.ends_with("/sealed");
+        let text = if is_binary { format!("{bytes:?}") } else { String::from_utf8(bytes.to_vec()).expect("a text") };
         Answer { status: parts.status, headers: parts.headers, text }
     }
 

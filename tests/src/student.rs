@@ -430,10 +430,13 @@ impl Student {
             let frame: Value = serde_json::from_str(text).unwrap_or_default();
             self.room_token = frame["access_token"].as_str().unwrap_or_default().to_owned();
         }
-        let Some(Slide { deck, page }) = self.script.as_mut().and_then(|script| script.note(text)) else { return };
-        let url = self.url(self.node, &format!("whiteboards/{deck}/slides/{page}?size=small"));
+        let Some(slide) = self.script.as_mut().and_then(|script| script.note(text)) else { return };
+        let Slide { deck, page, has_next, .. } = &slide;
+        let get = |path: String| self.http.get(self.url(self.node, &path)).bearer_auth(&self.room_token);
+        let image = get(format!("whiteboards/{deck}/slides/{page}?size=small"));
+        let next = has_next.then(|| get(format!("whiteboards/{deck}/slides/{}/sealed", page + 1)));
         if let Some(script) = &mut self.script {
-            script.download(page, self.http.get(url).bearer_auth(&self.room_token));
+            script.download(slide, image, next);
         }
     }
 

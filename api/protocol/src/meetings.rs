@@ -50,6 +50,18 @@ pub struct MeetingSettings {
     pub chat_history_hidden: bool,
     /// The permissions that are denied to attendees. Hosts, co-hosts and presenters still have them.
     pub denied: Vec<PermissionName>,
+    /// The permissions that attendees have in a breakout room even if they are `denied`. They can always unmute there.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub in_breakout_rooms: Vec<PermissionName>,
+    /// The meeting has not gone live yet: attendees wait, and nothing can be recorded or streamed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub backstage: bool,
+    /// New questions are `pending` until a host or co-host approves them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub review_questions: bool,
+    /// Presenters can answer questions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub presenters_answer: bool,
     /// The features that are turned off for everyone.
     pub disabled: Vec<FeatureName>,
     /// Present while automatic captions are on: see `captions`. Participants can write captions even while they are

@@ -45,6 +45,9 @@ pub struct PollInfo {
     /// When the poll was first opened, as an RFC 3339 time in UTC. Absent for drafts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub opened_at: Option<String>,
+    /// The start of the occurrence for which the poll was prepared, as an RFC 3339 time in UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planned_for: Option<String>,
     /// The poll belongs to an earlier occurrence of the meeting, and can't be opened again.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub earlier: bool,

@@ -71,4 +71,6 @@ pub enum QuestionState {
     Answered,
     /// A host has dismissed the question. Only hosts can see it.
     Dismissed,
+    /// A host has not reviewed the question yet. Only hosts and its asker can see it.
+    Pending,
 }

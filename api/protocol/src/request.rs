@@ -67,6 +67,9 @@ pub enum Request {
         /// Omit it to get the whole roster, which is the default.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         limit: Option<u32>,
+        /// Adds the first `limit` participants of any room whose names contain this text, ignoring case and accents.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        search: Option<String>,
     },
     /// Announces a join, so that the client can connect its media in advance with one `offer`. It needs no token: the
     /// client is not in the meeting, and no media flows before `join`, which must follow within ten minutes. The reply

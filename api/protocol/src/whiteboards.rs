@@ -30,6 +30,9 @@ pub struct WhiteboardInfo {
     /// Present if the whiteboard is a deck of slides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slides: Option<SlidesInfo>,
+    /// The start of the occurrence for which the deck was prepared, as an RFC 3339 time in UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planned_for: Option<String>,
 }
 
 /// A deck of slides. The top of page n is at y = (n - 1) * 4000 on the whiteboard.
@@ -45,6 +48,12 @@ pub struct SlidesInfo {
     /// The id of the participant who last showed the deck or turned a page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub presenter: Option<String>,
+    /// The deck is a breakout room's worksheet: a copy of the slide that the main room showed when the rooms opened.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub worksheet: bool,
+    /// With `current`: the AES-256-GCM key, in hexadecimal, of that page's image from `GET …/slides/:page/sealed`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
 }
 
 /// A page of a deck. Its image is at `GET /api/meeting/:id/whiteboards/:whiteboard_id/slides/:page`.

@@ -176,7 +176,14 @@ fn requests() {
         &json!({"v": 1, "id": 7, "type": "interest", "audio": false, "video": {"mode": "tracks", "tracks": [
                 {"participant": "participant_1", "source": "screen", "width": 640, "height": 360}]}}),
     );
-    request(Request::LimitRoster { limit: Some(50) }, &json!({"v": 1, "id": 7, "type": "limit_roster", "limit": 50}));
+    request(
+        Request::LimitRoster { limit: Some(50), search: None },
+        &json!({"v": 1, "id": 7, "type": "limit_roster", "limit": 50}),
+    );
+    request(
+        Request::LimitRoster { limit: Some(50), search: Some(text("ada")) },
+        &json!({"v": 1, "id": 7, "type": "limit_roster", "limit": 50, "search": "ada"}),
+    );
     request(Request::Keyframe { mid: text("4") }, &json!({"v": 1, "id": 7, "type": "keyframe", "mid": "4"}));
     let (method, path, idempotency_key) = (text("POST"), text("chat"), Some(text("a1")));
     request(
@@ -369,8 +376,7 @@ fn pushes() {
             denied: vec![PermissionName::ShareScreen],
             disabled: vec![FeatureName::HandRaise, FeatureName::Questions],
             live_captions: Some(LiveCaptionsInfo { language: Some(text("en")) }),
-            policy: None,
-            max_participants: None,
+            ..MeetingSettings::default()
         }),
         &json!({"v": 1, "seq": 3, "type": "settings", "locked": true, "waiting_room": false, "denied": ["share_screen"],
                 "private_chat_limited": true, "disabled": ["hand_raise", "questions"],
@@ -410,6 +416,7 @@ fn pushes() {
     let option = |text: &str| PollOptionInfo { text: text.to_owned(), correct: false };
     let results = PollResults { voters: 12, votes, correct: None };
     let poll = PollInfo {
+        planned_for: None,
         id: text("poll_1"),
         question: text("Which day?"),
         kind: PollKindName::Single,
@@ -541,6 +548,7 @@ fn pushes() {
                 "number": 5}),
     );
     let whiteboard = WhiteboardInfo {
+        planned_for: None,
         id: text("whiteboard_1"),
         name: text("Ideas"),
         created_by: Some(text("participant_1")),
@@ -622,6 +630,7 @@ fn slides() {
     );
     let current = Some(SlideInfo { page: 3, width: 1_600, height: 900, text: text("Agenda") });
     let deck = WhiteboardInfo {
+        planned_for: None,
         id: text("whiteboard_1"),
         name: text("Lecture"),
         created_by: None,
@@ -629,7 +638,14 @@ fn slides() {
         shown: true,
         room: None,
         annotates: None,
-        slides: Some(SlidesInfo { pages: 100, ready: 40, current, presenter: Some(text("participant_1")) }),
+        slides: Some(SlidesInfo {
+            pages: 100,
+            ready: 40,
+            current,
+            presenter: Some(text("participant_1")),
+            worksheet: false,
+            key: None,
+        }),
     };
     push(
         Push::Whiteboards { whiteboards: vec![deck] },

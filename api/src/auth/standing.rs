@@ -22,12 +22,24 @@ impl User {
     /// The guest whom the link in an email stands for. `None` if the invitation was revoked, or if the person has an
     /// account and must sign in, or is disabled.
     pub(crate) fn invited_at(state: &State, meeting: &Meeting, address: &str) -> Option<Self> {
-        let user = Self {
+        Self::guest_at(meeting, address)
+            .filter(|user| Credential::MailLink(user, meeting).check(state, state.now()).is_ok())
+    }
+
+    /// The guest who owns an address.
+    pub(crate) fn guest_at(meeting: &Meeting, address: &str) -> Option<Self> {
+        Some(Self {
             email: Some(address.to_owned()),
             user_type: Some(GUEST.to_owned()),
             ..Self::new(UserId::of_address(address)?, meeting.tenant.clone())
-        };
-        Credential::MailLink(&user, meeting).check(state, state.now()).is_ok().then_some(user)
+        })
+    }
+
+    /// Whether the owner of an address belongs to the meeting, and can't sign in to prove it.
+    pub(crate) fn needs_mail_link(state: &State, meeting: &Meeting, address: &str) -> bool {
+        let can_sign_in =
+            state.users_at(&meeting.tenant, address).any(|user| state.signs_in_here(&meeting.tenant, user));
+        !can_sign_in && Self::invited_at(state, meeting, address).is_some()
     }
 }
 

@@ -4,6 +4,7 @@
 //! run in the background.
 
 pub(crate) mod budget;
+mod calls;
 mod hidden;
 pub(crate) mod listing;
 mod past;

@@ -3,4 +3,5 @@
 pub(crate) mod occurrence;
 mod roll;
 pub(crate) mod routes;
+mod series;
 pub(crate) mod view;

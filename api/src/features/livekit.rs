@@ -116,8 +116,9 @@ fn read_key(fields: &mut Fields<'_>) -> Option<(String, bool)> {
 impl From<LiveKitRejection> for Problem {
     fn from(rejection: LiveKitRejection) -> Self {
         match rejection {
-            LiveKitRejection::TooManyKeys => Self::new(
-                Code::Conflict,
+            LiveKitRejection::TooManyKeys => Self::of_limit(
+                "livekit_keys",
+                LIVEKIT_KEYS_MAX,
                 format!("your organisation can have at most {LIVEKIT_KEYS_MAX} LiveKit keys: revoke some of them"),
             ),
         }

@@ -26,7 +26,7 @@ use tower_http::timeout::{DeadlineBody, TimeoutBody};
 use uuid::Uuid;
 
 use super::endpoint::LimitedAction;
-use super::problem::{Code, Problem, TenantChoice};
+use super::problem::{Code, Problem, ReachedLimit, TenantChoice};
 use super::{assets, body_budget};
 use crate::app::App;
 use crate::limits::concurrency::{Full, Permit};
@@ -258,6 +258,9 @@ pub(crate) struct ProblemBody<'a> {
     /// The tenants to choose from, if the code is `TENANT_REQUIRED`.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     choices: &'a [TenantChoice],
+    /// Present if the code is `CONFLICT` because there are too many of something.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    limit: Option<ReachedLimit>,
     r#type: String,
     title: &'a str,
     status: u16,
@@ -292,6 +295,7 @@ fn problem_response(problem: &Problem, uri: &Uri, id: &str) -> Response {
         request_id: id,
         errors: &problem.errors,
         choices: &problem.choices,
+        limit: problem.limit,
         r#type: format!("urn:plenary:problem:{code}"),
         title: problem.code.title(),
         status: status.as_u16(),

@@ -55,3 +55,12 @@ impl<Id: FromStr> Page<Id> {
         (page, next)
     }
 }
+
+impl Page<usize> {
+    /// Like [`Self::take_from`], for a whole list in which the items keep their positions.
+    pub(crate) fn take_by_position<T>(&self, all: impl Iterator<Item = T>) -> (Vec<T>, Option<usize>) {
+        let later = all.enumerate().skip(self.after().map_or(0, |last| last.saturating_add(1)));
+        let (items, next) = self.take_from(later, |(place, _)| *place);
+        (items.into_iter().map(|(_, one)| one).collect(), next)
+    }
+}

@@ -367,6 +367,8 @@ fn check_grant(state: &State, grant: &Grant, action: Action) -> Result<(), Probl
         grant.standing(state, meeting).check_room_token(action)?;
     } else if !allows_room_token(action) {
         return Err(Denial::RoomToken(action).into());
+    } else if action != Action::Leave && state.is_backstage(meeting.id) {
+        return Err(Rejection::MeetingNotLive.into());
     }
     Ok(grant.check_person(state, meeting)?)
 }

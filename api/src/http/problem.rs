@@ -29,6 +29,15 @@ pub(crate) struct Problem {
     pub(crate) errors: Vec<FieldError>,
     pub(crate) retry_after: Option<Duration>,
     pub(crate) choices: Vec<TenantChoice>,
+    pub(crate) limit: Option<ReachedLimit>,
+}
+
+/// The limit that a request has reached.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+pub(crate) struct ReachedLimit {
+    /// What is counted, such as `whiteboards_per_date`.
+    name: &'static str,
+    max: u32,
 }
 
 /// A tenant in which the caller has an account.
@@ -49,7 +58,14 @@ impl Problem {
             errors: Vec::new(),
             retry_after: None,
             choices: Vec::new(),
+            limit: None,
         }
+    }
+
+    /// The refusal of one more of something. Its code is general, so `name` lets a client say what to do.
+    pub(crate) fn of_limit(name: &'static str, max: impl TryInto<u32>, message: impl Into<String>) -> Self {
+        let limit = Some(ReachedLimit { name, max: max.try_into().unwrap_or(u32::MAX) });
+        Self { limit, ..Self::new(Code::Conflict, message) }
     }
 
     pub(crate) fn in_signalling(self, signalling_code: ErrorCode) -> Self {

@@ -79,7 +79,7 @@ impl Dialect {
         header: [&'static str; N],
         rows: impl Iterator<Item = [String; N]>,
     ) -> impl Iterator<Item = Vec<u8>> {
-        self.lines(header, rows, N)
+        self.lines(header.map(str::to_owned), rows, N)
     }
 
     /// Like [`Self::table`], but the last column follows `timezone`. It is newer, and programs read columns by position.
@@ -88,21 +88,31 @@ impl Dialect {
         header: [&'static str; N],
         rows: impl Iterator<Item = [String; N]>,
     ) -> impl Iterator<Item = Vec<u8>> {
-        self.lines(header, rows, N - 1)
+        self.lines(header.map(str::to_owned), rows, N - 1)
     }
 
-    fn lines<const N: usize>(
+    /// Like [`Self::table`], for columns that depend on the data.
+    pub(crate) fn wide_table(
         self,
-        header: [&'static str; N],
-        rows: impl Iterator<Item = [String; N]>,
+        header: Vec<String>,
+        rows: impl Iterator<Item = Vec<String>>,
+    ) -> impl Iterator<Item = Vec<u8>> {
+        let columns = header.len();
+        self.lines(header, rows, columns)
+    }
+
+    fn lines(
+        self,
+        header: impl IntoIterator<Item = String>,
+        rows: impl Iterator<Item: IntoIterator<Item = String>>,
         zone_column: usize,
     ) -> impl Iterator<Item = Vec<u8>> {
-        let header = self.line(header.map(str::to_owned), self.timezone.map(|_| "timezone"), zone_column);
+        let header = self.line(header, self.timezone.map(|_| "timezone"), zone_column);
         let rows = rows.map(move |row| self.line(row, self.timezone.map(Zone::name), zone_column));
         once([BYTE_ORDER_MARK.as_bytes(), &header].concat()).chain(rows)
     }
 
-    fn line<const N: usize>(self, cells: [String; N], zone: Option<&str>, zone_column: usize) -> Vec<u8> {
+    fn line(self, cells: impl IntoIterator<Item = String>, zone: Option<&str>, zone_column: usize) -> Vec<u8> {
         let delimiter = match self.delimiter {
             Delimiter::Comma => b',',
             Delimiter::Semicolon => b';',
@@ -110,7 +120,7 @@ impl Dialect {
         let mut builder = WriterBuilder::new();
         builder.delimiter(delimiter).terminator(Terminator::CRLF).buffer_capacity(ROW_BUFFER);
         let mut writer = builder.from_writer(Vec::new());
-        let cells = cells.map(as_text);
+        let cells: Vec<String> = cells.into_iter().map(as_text).collect();
         let (before, after) = cells.split_at(zone_column);
         let record = before.iter().map(String::as_str).chain(zone).chain(after.iter().map(String::as_str));
         writer.write_record(record).expect("writing to memory succeeds");

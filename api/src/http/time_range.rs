@@ -22,6 +22,10 @@ impl TimeRange {
         Self { from, to }
     }
 
+    pub(crate) fn is_limited(self) -> bool {
+        self != Self::default()
+    }
+
     pub(crate) fn contains(self, time: Timestamp) -> bool {
         self.overlaps(time, Some(time))
     }
@@ -29,7 +33,7 @@ impl TimeRange {
     /// Whether something that may not have happened yet belongs to the range. If it has not, it is only in an
     /// unlimited range.
     pub(crate) fn admits(self, time: Option<Timestamp>) -> bool {
-        time.map_or_else(|| self == Self::default(), |time| self.contains(time))
+        time.map_or_else(|| !self.is_limited(), |time| self.contains(time))
     }
 
     /// Whether a period overlaps the range. `end` is `None` if the period has not ended.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
-use plenary_directory::model::{MeetingId, Participant, ParticipantId, Role, RoomId, SourceType, Timestamp};
+use plenary_directory::model::{MeetingId, Participant, ParticipantId, Role, RoomId, SourceType, Timestamp, folded};
 use plenary_directory::state::{RosterEntry, State};
 use plenary_protocol::Member;
 
@@ -20,6 +20,8 @@ pub(crate) type Describe = fn(&RosterEntry, bool) -> Member;
 pub(crate) struct Listed {
     record: Arc<Participant>,
     json: String,
+    /// The name as a search compares it.
+    folded: OnceLock<String>,
 }
 
 /// Participants by id, which is the order in which they joined.
@@ -72,7 +74,11 @@ impl Ranking {
 impl Listed {
     pub(crate) fn new(record: Arc<Participant>, describe: Describe) -> Arc<Self> {
         let member = describe(&RosterEntry::of(&record), record.is_unverified());
-        Arc::new(Self { json: serde_json::to_string(&member).expect("a member is plain data"), record })
+        Arc::new(Self {
+            json: serde_json::to_string(&member).expect("a member is plain data"),
+            record,
+            folded: OnceLock::new(),
+        })
     }
 
     /// Lower is more relevant.
@@ -119,12 +125,21 @@ impl Roster {
         self.ranking().people.get(&room).map_or(0, Vec::len) + usize::from(is_new)
     }
 
-    /// `own`, and the participants who are most relevant to them.
-    fn part(&self, limit: usize, own: Option<&Arc<Listed>>) -> List {
+    /// `own`, and the participants who are most relevant to them or match their `search`.
+    fn part(&self, limit: usize, search: Option<&str>, own: Option<&Arc<Listed>>) -> List {
         let indices = if limit < self.all.len() {
             let (Ranking { people, hands, hosts, .. }, room) = (self.ranking(), own.and_then(|own| own.record.room));
             let lists = [people.get(&room), hands.get(&room), Some(hosts)];
-            lists.into_iter().flatten().flat_map(|list| list.iter().take(limit)).copied().collect()
+            let has = |one: &Listed, text| one.folded.get_or_init(|| folded(&one.record.name)).contains(text);
+            let found =
+                search.into_iter().flat_map(|text| (0..self.all.len()).filter(move |at| has(&self.all[*at], text)));
+            lists
+                .into_iter()
+                .flatten()
+                .flat_map(|list| list.iter().take(limit))
+                .copied()
+                .chain(found.take(limit))
+                .collect()
         } else {
             (0..self.all.len()).collect()
         };
@@ -199,14 +214,14 @@ impl RosterView {
 
     /// The elements of `joined.roster` as JSON, and `joined.total`.
     pub(crate) fn open(&mut self, limit: Option<u32>) -> (String, Option<u32>) {
-        let list = self.select(limit);
+        let list = self.select(limit, None);
         (list.iter().map(|one| one.json.as_str()).collect::<Vec<_>>().join(","), self.sent_total)
     }
 
     /// The `roster` push that brings the client up to date, as JSON; `None` if it is.
-    pub(crate) fn push(&mut self, limit: Option<u32>, revision: u64) -> Option<Arc<str>> {
+    pub(crate) fn push(&mut self, limit: Option<u32>, search: Option<&str>, revision: u64) -> Option<Arc<str>> {
         let (before, total_before) = (self.sent.take(), self.sent_total);
-        let list = self.select(limit);
+        let list = self.select(limit, search);
         let changes = match &before {
             Some((before, Some(of))) if Arc::ptr_eq(&list, &self.roster.all) => {
                 Arc::clone(self.roster.changes.lock().entry(*of).or_insert_with(|| difference(before, &list)))
@@ -222,7 +237,7 @@ impl RosterView {
     }
 
     /// Chooses the participants to send, and records them as sent.
-    fn select(&mut self, limit: Option<u32>) -> List {
+    fn select(&mut self, limit: Option<u32>, search: Option<&str>) -> List {
         let (roster, (own_revision, own)) = (&self.roster, &self.own);
         if self.is_restricted() {
             // There is no total, because it would change with every join.
@@ -232,7 +247,7 @@ impl RosterView {
         }
         let limit = limit.map_or(usize::MAX, |limit| limit as usize);
         let is_whole = limit >= roster.all.len() && *own_revision <= roster.revision;
-        let list = if is_whole { Arc::clone(&roster.all) } else { roster.part(limit, own.as_ref()) };
+        let list = if is_whole { Arc::clone(&roster.all) } else { roster.part(limit, search, own.as_ref()) };
         let total = roster.all.len() + usize::from(own.is_some() && roster.find(self.me).is_none());
         let room_size = (total > list.len()).then(|| roster.room_size(own.as_ref().map(|own| &*own.record)));
         self.sent_total = room_size.and_then(|size| size.try_into().ok());

@@ -73,6 +73,9 @@ pub struct Limits {
     pub waiting_hashes: u32,
 }
 
+/// A class behind one address may register together when a teacher shows the link.
+const REGISTRATIONS_AT_ONCE: u32 = 200;
+
 impl Limits {
     /// No limits, except for password hashing, which could otherwise exhaust CPU and memory.
     pub const NONE: Self = Self {
@@ -235,6 +238,8 @@ pub(crate) struct Quotas {
     pub(crate) all_account_passwords: Quota,
     /// Requests for a password reset from one address.
     pub(crate) password_resets: Quota,
+    /// Registrations for meetings, by IP address. Each sends an email.
+    pub(crate) registrations: Quota,
     /// Failed single sign-ons from one address.
     pub(crate) failed_sign_ins: Quota,
     pub(crate) joins: Quota,
@@ -268,6 +273,8 @@ impl Quotas {
             account_passwords: Quota::new("passwords", account_passwords),
             all_account_passwords: Quota::new("passwords", account_passwords.saturating_mul(ACCOUNT_FACTOR)),
             password_resets: Quota::new("password resets", limits.passwords),
+            registrations: Quota::new("registrations", limits.people)
+                .with_burst(REGISTRATIONS_AT_ONCE, defaults.people),
             failed_sign_ins: mistakes("failed sign-ins"),
             joins: Quota::new("joins", limits.joins),
             slides: Quota::new("slides", limits.requests.saturating_mul(SLIDES_FACTOR)),

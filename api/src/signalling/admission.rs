@@ -138,7 +138,13 @@ fn waits_for(state: &State, grant: &Grant) -> Result<Option<WaitingFor>, Protoco
     {
         return Ok(Some(WaitingFor::Host));
     }
-    Ok((meeting.status == MeetingStatus::Scheduled).then_some(WaitingFor::Start))
+    Ok((meeting.status == MeetingStatus::Scheduled || waits_for_live(state, grant)).then_some(WaitingFor::Start))
+}
+
+/// To its attendees and viewers, a meeting that is backstage has not started.
+fn waits_for_live(state: &State, grant: &Grant) -> bool {
+    let own = state.participant(grant.meeting, grant.participant).zip(state.meeting(grant.meeting));
+    state.is_backstage(grant.meeting) && own.is_none_or(|(own, meeting)| state.check_live_for(meeting, own).is_err())
 }
 
 impl WaitingClient {
@@ -178,7 +184,7 @@ pub(super) async fn admit(app: &App, entry: Entry, address: ClientAddress) -> Re
 async fn decide(app: &App, entry: Entry, address: ClientAddress) -> Result<Decision, ProtocolError> {
     let state = find_state(app, &entry).await?;
     check_encryption(&state, &entry)?;
-    if entry.has_ticket && !entry.grant.audience {
+    if entry.has_ticket && !entry.grant.audience && !waits_for_live(&state, &entry.grant) {
         // Others get no media and no roster before the directory has confirmed their session.
         let is_admitted = place_of(&state, &entry.grant)?.is_some_and(|place| place.check_connection().is_ok());
         let entry = Entry { has_ticket: is_admitted, ..entry };
@@ -263,6 +269,9 @@ fn place_of(state: &State, grant: &Grant) -> Result<Option<Place>, ProtocolError
 async fn open(app: &App, entry: Entry, address: ClientAddress, state: &State) -> Result<OpenedSession, ProtocolError> {
     let Entry { grant, continues, has_ticket, redirect, e2ee, roster_limit, prepared } = entry;
     let record = running_meeting(state, grant.meeting)?;
+    if waits_for_live(state, &grant) {
+        return Err(rejected(Rejection::MeetingNotLive));
+    }
     // Without a ticket, the directory decides whether there is a session to continue.
     let is_continued = has_ticket || continues.is_some() && !grant.audience;
     if !is_continued {
@@ -495,6 +504,7 @@ fn check_meeting(grant: Grant, meeting: &str) -> Result<Grant, ProtocolError> {
 async fn find_state(app: &App, Entry { grant, has_ticket, .. }: &Entry) -> Result<Arc<State>, ProtocolError> {
     let local = app.directory().read_local();
     if running_meeting(&local, grant.meeting).is_ok()
+        && !waits_for_live(&local, grant)
         && (grant.audience || *has_ticket || local.participant(grant.meeting, grant.participant).is_some())
     {
         return Ok(local);

@@ -191,6 +191,8 @@ pub(crate) struct Session {
     /// What the client knows of the roster, once the meeting is large or a webinar.
     pub(super) roster: Option<RosterView>,
     pub(super) roster_limit: Option<u32>,
+    /// The folded `search` of `limit_roster`.
+    roster_search: Option<String>,
     /// The client waits for as long as its join is queued.
     pub(super) waits_in_queue: bool,
     /// The client joins again after its page is reloaded.

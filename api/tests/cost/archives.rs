@@ -57,8 +57,14 @@ async fn hold(world: &World, meeting: MeetingId, group: usize, people: usize, pa
     }
     let whiteboard = WhiteboardId::from_uuid(Uuid::now_v7());
     if pages > 0 {
-        let create =
-            WhiteboardCommand::CreateSlides { meeting, whiteboard, name: "Deck".into(), creator: None, room: None };
+        let create = WhiteboardCommand::CreateSlides {
+            meeting,
+            whiteboard,
+            name: "Deck".into(),
+            creator: None,
+            room: None,
+            planned_for: None,
+        };
         propose(world, Command::Whiteboard(create)).await;
     }
     let image = async || {

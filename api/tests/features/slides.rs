@@ -350,7 +350,8 @@ async fn a_visitor_gets_no_page_that_was_shown_in_an_occurrence_that_they_missed
     lesson.host("POST", "/end", json!({})).await;
     lesson.host("POST", "/start", json!({})).await;
     lesson.enter("ada").await;
-    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "WHITEBOARD_NOT_FOUND".into()), "she is back");
+    assert_eq!(outcome(&deck.get("ada", "/slides/2").await), (404, "NOT_FOUND".into()), "she is back");
+    assert_eq!(deck.readable(&deck.world.token("ada")).await, [1]);
     assert_eq!(deck.get("host", "/slides/2").await.status, StatusCode::OK);
 }
 

@@ -2,7 +2,9 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod backstage;
 mod names;
+mod panel;
 mod scene;
 
 use plenary_directory::directory::Directory as _;

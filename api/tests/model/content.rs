@@ -101,6 +101,12 @@ pub(crate) fn describe(kind: Content) -> Description {
         Content::Summaries => gathered(Readers::Playback, None, |state, who| {
             state.recordings(who.meeting).any(|one| state.summary(one).is_some())
         }),
+        Content::PlannedGroups => gathered(Readers::ActingHosts, Some("/planned-groups"), |state, who| {
+            state.planned_groups(who.meeting).next().is_some()
+        }),
+        Content::Registrations => gathered(Readers::Nobody, Some("/registrations"), |state, who| {
+            state.registration_requests(who.meeting).next().is_some()
+        }),
         Content::Stays => gathered(Readers::Nobody, None, |state, who| !state.stays_of(who).is_empty()),
         Content::Consents => gathered(Readers::ActingHosts, Some("/recordings/consents"), |state, who| {
             state.consent(who.meeting, who.id).is_some()

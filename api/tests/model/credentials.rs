@@ -37,6 +37,8 @@ pub(crate) fn is_of(kind: Kind, &Credential { secret, owner, .. }: &Credential) 
         Kind::DevelopmentToken
         // A probe would take over its session. `Step::Resume` uses it, and `tests/resume.rs` tests its ends.
         | Kind::Ticket
+        // It admits nobody by itself. `Step::Register` uses it, and checks its end.
+        | Kind::ConfirmationLink
         // The launch uses it up: `lti::revoking_a_registration_ends_its_logins_and_pages`.
         | Kind::LtiLogin
         // The sign-in uses it up: `features::profiles::single_sign_on::a_wrong_state_is_refused`.

@@ -14,6 +14,7 @@ mod secrets;
 mod sessions;
 mod slides;
 mod streams;
+mod webinars;
 
 use serde_json::json;
 
@@ -34,6 +35,11 @@ pub(crate) enum Step {
     LockPermission(Limit),
     /// The creator starts the meeting and joins it.
     Start,
+    /// Starts backstage, and goes live.
+    StartBackstage,
+    /// Somebody else registers, and is approved and then declined. Registration is off again afterwards.
+    Register,
+    PlanGroups,
     /// The same, but BigBlueButton's `create` locks the chat of the new meeting.
     StartWithChatLock,
     Rehearse,
@@ -186,6 +192,12 @@ impl School {
             Step::Lift(limit) => self.change(limit, false).await,
             Step::LockPermission(limit) => self.lock_permission(limit).await,
             Step::Start => self.start(false).await,
+            Step::StartBackstage => self.start_backstage().await,
+            Step::Register => self.register().await,
+            Step::PlanGroups => {
+                let plan = json!({"planned_for": "2040-01-01T10:00:00Z", "groups": [{"name": "Pair"}]});
+                self.by_host("PUT", "/planned-groups", plan).await.map(drop)
+            }
             Step::StartWithChatLock => {
                 self.create_application_meeting(true).await?;
                 self.start(false).await

@@ -22,6 +22,7 @@ macro_rules! tours {
 }
 
 tours! {
+    a_public_webinar_has_a_registration_and_a_backstage in Single: [Register, PlanGroups, StartBackstage, End];
     a_moved_person_is_out_with_every_client in Single: [
         Invite(Member), Start, Join(Member, Page), Join(Member, Viewer), Join(Member, Whep), Join(Guest, SocketIo),
         Join(AppUser, LiveKit), Publish, Record, Search(Guest), Move(Member), Move(AppUser), Knock(Member, Viewer),

@@ -26,9 +26,16 @@ pub(crate) struct Lesson {
 }
 
 impl Lesson {
-    pub(crate) async fn new(mut settings: Value) -> Self {
+    pub(crate) async fn new(settings: Value) -> Self {
+        let lesson = Self::scheduled(World::new(), settings).await;
+        lesson.host("POST", "/start", json!({})).await;
+        lesson
+    }
+
+    /// A lesson that has not started.
+    pub(crate) async fn scheduled(mut world: World, mut settings: Value) -> Self {
         let millis = Arc::new(AtomicI64::new(Clock::system().now().millis()));
-        let (mut world, time) = (World::new(), Arc::clone(&millis));
+        let time = Arc::clone(&millis);
         // No two events share a millisecond.
         world.services.clock = Clock::from_fn(move || Timestamp::from_millis(time.fetch_add(1, Ordering::Relaxed)));
         world.directory = Arc::new(Local::single(world.services.clock.clone(), 1));
@@ -38,9 +45,7 @@ impl Lesson {
         settings["guests_allowed"] = true.into();
         settings["participants"] = json!(["sam@example.org"]);
         let id = server.world.meeting(&server.world.token("host"), &settings).await;
-        let lesson = Self { server, id, millis, desertions: Desertions::default() };
-        lesson.host("POST", "/start", json!({})).await;
-        lesson
+        Self { server, id, millis, desertions: Desertions::default() }
     }
 
     /// An empty `user` is an anonymous guest, and `parent` has a token with the type `guest`.
@@ -104,6 +109,31 @@ impl Lesson {
 
     pub(crate) async fn reads(&self, user: &str, message: &str) -> bool {
         self.ask(user, "GET", "/chat", Value::Null).await.text.contains(message)
+    }
+
+    /// Adds a deck whose pages have the texts "NAME 1" and so on. Returns its path.
+    pub(crate) async fn add_deck(&self, mut new: Value, pages: u16) -> String {
+        new["slides"] = true.into();
+        let (world, name) = (&self.server.world, text(&new["name"]));
+        let deck = format!("/whiteboards/{}", text(&self.host("POST", "/whiteboards", new).await["id"]));
+        for page in 1..=pages {
+            let (content, image) = (format!("{name} {page}"), format!("RIFF0000WEBPVP8 {name} {page}"));
+            let field =
+                |(name, value)| format!("--edge\r\nContent-Disposition: form-data; name=\"{name}\"\r\n\r\n{value}\r\n");
+            let form = [("small", &image), ("large", &image), ("text", &content)].map(field).concat() + "--edge--\r\n";
+            let path = format!("/api/meeting/{}{deck}/slides/{page}?pages={pages}&width=1600&height=900", self.id);
+            let added = world
+                .ask_as("PUT", &path, Some(&world.token("host")), "multipart/form-data; boundary=edge", form)
+                .await;
+            assert!(added.status.is_success(), "{}", added.text);
+        }
+        deck
+    }
+
+    /// The texts of the pages that a user may read.
+    pub(crate) async fn pages(&self, user: &str, deck: &str) -> Vec<String> {
+        let listed = self.ask(user, "GET", &format!("{deck}/slides"), Value::Null).await.json();
+        listed["data"]["slides"].as_array().into_iter().flatten().map(|page| text(&page["text"])).collect()
     }
 
     /// Lets time pass, and then does what the leader does.

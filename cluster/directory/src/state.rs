@@ -90,6 +90,7 @@ pub use features::audit::filter::AuditFilter;
 pub use features::audit::jobs::AUDIT_JOB;
 use features::audit::{AuditChain, SubjectLink};
 pub use features::branding::LOGO_BYTES_MAX;
+pub use features::breakouts::plans::{PLANNED_DATES_MAX, PLANNED_MEMBERS_MAX, PlannedGroup};
 pub use features::breakouts::rejection::BreakoutRejection;
 pub use features::breakouts::{BREAKOUT_ROOMS_MAX, BreakoutCommand, BreakoutPatch};
 pub use features::calendar_feeds::CalendarFeedCommand;
@@ -136,7 +137,7 @@ pub use features::platforms::{
 pub use features::policies::PolicyCommand;
 pub use features::policies::rejection::PolicyRejection;
 pub use features::polls::rejection::PollRejection;
-pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch};
+pub use features::polls::{POLL_OPTIONS_MAX, POLLS_MAX, PollCommand, PollPatch, SERIES_POLLS_MAX};
 pub use features::profiles::ended_sessions::UserSession;
 pub use features::profiles::sign_outs::SIGN_OUT_LIFETIME;
 pub use features::profiles::{ProfileCommand, ProfilePatch};
@@ -153,6 +154,8 @@ pub use features::recordings::rejection::RecordingRejection;
 pub use features::recordings::shares::ShareCommand;
 pub use features::recordings::summaries::{POINT_TEXT_MAX, SUMMARY_POINTS_MAX, SUMMARY_SPEAKERS_MAX, SummaryCommand};
 pub use features::recordings::{CUTS_MAX, JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
+pub use features::registrations::rejection::RegistrationRejection;
+pub use features::registrations::{CONFIRMATION_LIFETIME, REGISTRATIONS_MAX, RegistrationCommand, RegistrationRequest};
 pub use features::streams::STREAM_TARGETS_MAX;
 pub use features::streams::command::StreamCommand;
 pub use features::streams::links::{WatchLink, WatchSecret};
@@ -169,8 +172,8 @@ pub use features::webhooks::{
 pub use features::whiteboards::rejection::WhiteboardRejection;
 pub use features::whiteboards::slides::NewSlide;
 pub use features::whiteboards::{
-    DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX,
-    WhiteboardCommand, WhiteboardSize,
+    DELETED_ELEMENTS_MAX, DRAWN_BYTES_MAX, DrawnElement, ELEMENT_BYTES_MAX, SERIES_WHITEBOARDS_MAX,
+    WHITEBOARD_ELEMENTS_MAX, WHITEBOARDS_MAX, WhiteboardCommand, WhiteboardSize,
 };
 use idempotency::CompletedRequest;
 pub use idempotency::REQUESTS_CAP;
@@ -432,6 +435,12 @@ macro_rules! for_each_table {
             141 since 6: bars: Table<(u32, NodeId), crate::state::Bar> => kept,
             /// The time of the upgrade to cluster version 6, by its log index; see [`State::over_since`]. The last row counts.
             150 since 6: retention_starts: Table<u64, Timestamp> => kept,
+            /// The times that meetings have spent backstage, by the log index of their start.
+            152 since 6: backstages: Table<(MeetingId, u64), records::backstage::Backstage> => deleted,
+            /// The registrations that are not approved, by their address in lower case.
+            153 since 6: registration_requests: Table<(MeetingId, String), Arc<RegistrationRequest>> => deleted,
+            /// The prepared groups, by the start of their occurrence and their position.
+            154 since 6: planned_groups: Table<((MeetingId, Timestamp), u32), Arc<PlannedGroup>> => deleted,
         }
     };
 }

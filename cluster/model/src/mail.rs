@@ -41,6 +41,7 @@ impl Mail {
             MailKind::Cancellation { meeting } | MailKind::Change { before: meeting } => Some(&meeting.creator),
             MailKind::AccountInvitation { .. }
             | MailKind::Reminder { .. }
+            | MailKind::Confirmation { .. }
             | MailKind::Webhook { .. }
             | MailKind::PasswordReset { .. } => None,
         }
@@ -53,6 +54,7 @@ impl Mail {
             MailKind::Invitation { .. }
             | MailKind::Reminder { .. }
             | MailKind::Change { .. }
+            | MailKind::Confirmation { .. }
             | MailKind::Cancellation { .. } => Some(self.meeting),
             MailKind::AccountInvitation { .. } | MailKind::Webhook { .. } | MailKind::PasswordReset { .. } => None,
         }
@@ -97,6 +99,11 @@ pub enum MailKind {
     },
     /// Invites the recipient to create an account.
     AccountInvitation { invitation: InvitationId },
+    /// Asks the recipient to confirm a registration for a meeting.
+    Confirmation {
+        /// The name that was entered. Anybody can have typed it, so it is only in the link's token, never in the text.
+        name: String,
+    },
     /// Announces that a meeting starts soon.
     Reminder { start: Timestamp },
     /// Announces that the time, place or title of a meeting has changed.

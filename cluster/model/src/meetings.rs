@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
-use super::{MeetingId, NodeId, Participant, Role, RoomId, TenantId, Timestamp, UserId, is_same_address};
+use super::{
+    BreakoutPermissions, MeetingId, NodeId, Participant, RegistrationMode, Role, RoomId, TenantId, Timestamp, UserId,
+    WebinarSettings, is_same_address,
+};
 
 /// How a meeting is planned and started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -348,6 +351,10 @@ pub struct Meeting {
     pub revoked_links: u32,
     /// Set in a deserted single meeting, and in a series that has run out.
     pub idle: Option<Idle>,
+    pub webinar: WebinarSettings,
+    pub breakout_permissions: BreakoutPermissions,
+    /// Whether the latest occurrence has had only hosts or a backstage, and was neither recorded nor streamed.
+    pub is_preparation: bool,
 }
 
 impl Meeting {
@@ -429,6 +436,15 @@ impl Meeting {
     #[must_use]
     pub fn is_webinar(&self) -> bool {
         self.denied.contains(&Permission::SeeAttendees)
+    }
+
+    /// Whether people can register now. A registration replaces neither an account nor a password.
+    #[must_use]
+    pub fn is_open_for_registration(&self) -> bool {
+        self.webinar.registration != RegistrationMode::Off
+            && self.guests_allowed
+            && self.password_hash.is_none()
+            && self.status != MeetingStatus::Ended
     }
 
     /// Whether a person is invited, by user id or email address.

@@ -271,6 +271,8 @@ pub struct Participant {
     pub stage: Option<StageStatus>,
     /// Set for an application's user, who comes with a join link.
     pub link: Option<LinkGrant>,
+    /// When they registered, if their registration is approved.
+    pub registered_at: Option<Timestamp>,
     /// Whether a host has allowed this participant to write captions.
     pub may_caption: bool,
     /// The sources that hosts have muted since the client last published its tracks. A client that resumes its session

@@ -52,6 +52,8 @@ pub struct PollContent {
     /// Whether individual votes are hidden from everyone.
     pub is_anonymous: bool,
     pub results_for: ResultsFor,
+    /// The start of the occurrence for which the poll was prepared.
+    pub planned_for: Option<Timestamp>,
 }
 
 /// A poll in a meeting.

@@ -7,8 +7,10 @@ pub enum QuestionStatus {
     Open,
     /// Answered in writing or verbally.
     Answered,
-    /// Only hosts see the poll.
+    /// Only hosts see the question.
     Dismissed,
+    /// Only hosts and the asker see the question, until a host has reviewed it.
+    Pending,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +30,7 @@ pub struct Question {
     pub answered_by: Option<ParticipantId>,
     /// When the written answer last changed.
     pub answered_at: Option<Timestamp>,
-    /// The asker of an anonymous question, until the meeting ends. It is used only for fair eviction, and is never
-    /// shown.
+    /// The asker of an anonymous question, until the meeting ends. It is used for fair eviction, and to show
+    /// them their own pending question. It is never shown.
     pub anonymous_asker: Option<ParticipantId>,
 }

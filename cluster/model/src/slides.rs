@@ -40,6 +40,10 @@ pub struct Slides {
     pub owner: Option<UserId>,
     /// Whether its owner was erased, so that only a hold keeps it.
     pub is_erased: bool,
+    /// The pages that the main room saw in earlier occurrences of a series, each with the time until which it did.
+    pub earlier: BTreeMap<u16, Timestamp>,
+    /// Set for a breakout room's worksheet, whose only page is this page of another deck.
+    pub source: Option<(WhiteboardId, u16)>,
 }
 
 impl Slides {
@@ -68,7 +72,13 @@ impl Slides {
         true
     }
 
-    /// Makes all pages private again.
+    /// Adds the pages that the main room has seen until `end` to the [earlier](Self::earlier) ones.
+    pub fn keep_shown(&mut self, end: Timestamp) {
+        let public = self.shown.iter().filter(|page| !self.rooms.contains_key(page));
+        self.earlier.extend(public.map(|page| (*page, end)));
+    }
+
+    /// Makes all pages private again, except for the readers of earlier occurrences.
     pub fn clear_audience(&mut self) {
         self.shown.clear();
         self.rooms.clear();

@@ -1,6 +1,33 @@
 //! Webinars: meetings whose attendees are not shown to each other unless they are on stage.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use super::{Participant, Role, StageStatus};
+
+/// The settings for a public audience. They work in any meeting, and are off by default.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, JsonSchema)]
+pub struct WebinarSettings {
+    /// Attendees see a question only after a host or co-host has approved it.
+    pub review_questions: bool,
+    /// Presenters can answer questions, as panellists.
+    pub presenters_answer: bool,
+    /// The meeting starts backstage, and attendees wait until a host or co-host goes live.
+    pub backstage: bool,
+    pub registration: RegistrationMode,
+}
+
+/// Whether people who are not invited must register.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RegistrationMode {
+    #[default]
+    Off,
+    /// Everyone who confirms their email address is approved.
+    Automatic,
+    /// A host or co-host approves each registration.
+    Approval,
+}
 
 impl Participant {
     /// Whether a webinar's attendees see them.

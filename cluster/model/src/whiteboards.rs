@@ -34,6 +34,8 @@ pub struct Whiteboard {
     pub hidden_at: Option<Timestamp>,
     /// Set if the whiteboard is a deck of slides.
     pub slides: Option<Arc<Slides>>,
+    /// The start of the occurrence for which the deck was prepared.
+    pub planned_for: Option<Timestamp>,
 }
 
 impl Whiteboard {
@@ -41,6 +43,12 @@ impl Whiteboard {
     #[must_use]
     pub fn presenter(&self) -> Option<ParticipantId> {
         self.slides.as_ref()?.presenter
+    }
+
+    /// See [`Slides::source`].
+    #[must_use]
+    pub fn source(&self) -> Option<(WhiteboardId, u16)> {
+        self.slides.as_ref()?.source
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use memchr::memmem::Finder;
 use parking_lot::Mutex;
 use reqwest::RequestBuilder;
@@ -12,6 +13,7 @@ use serde::Serialize;
 use serde_json::Value;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
+use tokio::time::sleep;
 use tokio::time::{Instant, sleep_until};
 use uuid::Uuid;
 
@@ -71,7 +73,13 @@ impl Order {
 pub(super) struct Slide {
     pub(super) deck: String,
     pub(super) page: u64,
+    /// The key of the page's sealed image, in hexadecimal.
+    key: String,
+    pub(super) has_next: bool,
 }
+
+/// The web client prefetches the next page within this many milliseconds.
+const PREFETCH_WINDOW_MS: usize = 3_000;
 
 pub(super) struct Script {
     /// The idempotency key of the join, so that a retry doesn't create a second participant.
@@ -86,6 +94,8 @@ pub(super) struct Script {
     has_poll: bool,
     slide: Option<Slide>,
     download: JoinSet<()>,
+    /// The prefetched image of the next page.
+    sealed: Arc<Mutex<Option<Vec<u8>>>>,
     observed: Arc<Mutex<Observed>>,
 }
 
@@ -102,6 +112,7 @@ impl Script {
             has_poll: false,
             slide: None,
             download: JoinSet::new(),
+            sealed: Arc::default(),
             observed,
         }
     }
@@ -157,20 +168,32 @@ impl Script {
         self.slide.clone().filter(|_| self.slide != before)
     }
 
-    /// Downloads a page, and cancels the download of the previous one.
-    pub(super) fn download(&mut self, page: u64, request: RequestBuilder) {
-        let observed = Arc::clone(&self.observed);
+    /// Opens or downloads a page, and then prefetches the `next`. Cancels the downloads for the previous one.
+    pub(super) fn download(&mut self, slide: Slide, request: RequestBuilder, next: Option<RequestBuilder>) {
+        let (observed, sealed) = (Arc::clone(&self.observed), Arc::clone(&self.sealed));
+        let prefetched = sealed.lock().take();
+        // A prime factor spreads neighbouring numbers over the window.
+        let delay = Duration::from_millis((self.number * 7_919 % PREFETCH_WINDOW_MS) as u64);
         self.download = JoinSet::new();
         self.download.spawn(async move {
-            let size = size_of_response(request).await;
-            let mut observed = observed.lock();
-            match size {
-                Ok(size) => {
+            let size = match prefetched.and_then(|image| size_of_sealed(image, &slide.key)) {
+                Some(size) => Ok(size),
+                None => size_of_response(request).await,
+            };
+            match (size, &mut *observed.lock()) {
+                (Ok(size), observed) => {
                     observed.slide_bytes += size;
-                    observed.pages.entry(page).or_default().push(wall_clock().as_millis());
+                    observed.pages.entry(slide.page).or_default().push(wall_clock().as_millis());
                 }
-                Err(error) => *observed.failed_slides.entry(error.without_url().to_string()).or_default() += 1,
+                (Err(error), observed) => {
+                    *observed.failed_slides.entry(error.without_url().to_string()).or_default() += 1
+                }
             }
+            let Some(next) = next else { return };
+            sleep(delay).await;
+            // After a failure, the page is downloaded when it is shown.
+            let image = async { next.send().await?.error_for_status()?.bytes().await }.await;
+            *sealed.lock() = image.ok().map(Vec::from);
         });
     }
 
@@ -196,6 +219,15 @@ impl Script {
     }
 }
 
+/// `None` if the key is another page's.
+fn size_of_sealed(mut image: Vec<u8>, key: &str) -> Option<usize> {
+    let key: Option<Vec<u8>> =
+        (0..key.len()).step_by(2).map(|at| u8::from_str_radix(key.get(at..at + 2)?, 16).ok()).collect();
+    let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key?).ok()?);
+    let opened = key.open_in_place(Nonce::assume_unique_for_key([0; NONCE_LEN]), Aad::empty(), &mut image);
+    opened.ok().map(|plain| plain.len())
+}
+
 async fn size_of_response(request: RequestBuilder) -> reqwest::Result<usize> {
     let mut response = request.timeout(DEADLINE).send().await?.error_for_status()?;
     let mut size = 0;
@@ -208,7 +240,10 @@ async fn size_of_response(request: RequestBuilder) -> reqwest::Result<usize> {
 /// The current slide in a `whiteboards` notification.
 fn shown_slide(frame: &Value) -> Option<Slide> {
     frame["whiteboards"].as_array()?.iter().find_map(|deck| {
-        Some(Slide { page: deck["slides"]["current"]["page"].as_u64()?, deck: deck["id"].as_str()?.to_owned() })
+        let (slides, deck) = (&deck["slides"], deck["id"].as_str()?.to_owned());
+        let (page, key) = (slides["current"]["page"].as_u64()?, slides["key"].as_str().unwrap_or_default().to_owned());
+        // Released nodes have no sealed images.
+        Some(Slide { deck, page, has_next: !key.is_empty() && slides["ready"].as_u64() > Some(page), key })
     })
 }
 

@@ -174,6 +174,11 @@ credentials! {
         },
     }
 
+    /// The link in an email that confirms a registration. It only says that somebody can read that mailbox.
+    ConfirmationLink(meeting: &'a Meeting): Bearer, Cluster, Signed("plenary-confirmation") => {
+        Withdrawal => !meeting.is_open_for_registration(),
+    }
+
     /// The invitation link that bypasses a meeting's password.
     PasswordLink(secret: &'a str, meeting: &'a Meeting, tokens: &'a Tokens): Bearer, Host, Derived(INVITATIONS) => {
         Revocation => !tokens.is_password_link_of(meeting, secret),

@@ -1,6 +1,6 @@
 //! The errors for rejected commands about accounts.
 
-use plenary_directory::state::AccountRejection;
+use plenary_directory::state::{AccountRejection, INVITATIONS_CAP};
 
 use crate::http::problem::{Code, Problem};
 
@@ -30,8 +30,9 @@ impl From<AccountRejection> for Problem {
                 Code::Conflict,
                 "nobody was imported, because users were imported or removed at the same time: import the file again",
             ),
-            AccountRejection::TooManyInvitations => Self::new(
-                Code::Conflict,
+            AccountRejection::TooManyInvitations => Self::of_limit(
+                "invitations",
+                INVITATIONS_CAP,
                 "there are too many open invitations: revoke some with DELETE /api/auth/invitations/:id",
             ),
             AccountRejection::TooManySignOuts => Self::new(

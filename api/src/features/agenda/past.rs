@@ -77,6 +77,7 @@ fn view(
         meeting: AgendaMeeting::new(state, meeting, part.is_host),
         started_at: held.started_at,
         ended_at: held.ended_at,
+        is_preparation: held.is_preparation,
         participant_count: part.is_host.then_some(held.people),
         recording_ids: state.recordings(meeting.id).filter(is_playable).map(|one| one.id).collect(),
     }

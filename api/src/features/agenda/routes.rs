@@ -1,12 +1,12 @@
 //! `/api/agenda` and `/api/recordings`.
 
-use super::{hidden, past, recordings, upcoming};
+use super::{calls, hidden, past, recordings, upcoming};
 use crate::http::endpoint::{Access, Endpoint};
 
 /// A parameter called `meeting_id` would load the meeting's archive, which these routes don't need.
 const HIDDEN: &str = "/api/agenda/hidden/{meeting}";
 
-pub(crate) fn endpoints() -> [Endpoint; 7] {
+pub(crate) fn endpoints() -> [Endpoint; 8] {
     [
         Endpoint::get("/api/agenda", "List my planned occurrences", Access::User, upcoming::list)
             .query(upcoming::Query::read)
@@ -21,6 +21,12 @@ pub(crate) fn endpoints() -> [Endpoint; 7] {
             .description(
                 "One entry for each occurrence that has ended, newest first. Of a series to which the caller is not \
                  invited, only those that they attended are listed.",
+            ),
+        Endpoint::get("/api/people/{user_id}/calls", "List a person's calls", Access::Admin, calls::list)
+            .query(calls::read_page)
+            .description(
+                "Newest first: the occurrences of series that the person attended or hosts, and the single meetings \
+                 that they belong to. Pass `started_at` to `GET …/quality`.",
             ),
         Endpoint::get("/api/agenda/hidden", "List the meetings that I removed", Access::User, hidden::list),
         Endpoint::put(HIDDEN, "Remove a meeting from my agenda", Access::User, hidden::hide).description(

@@ -76,6 +76,9 @@ pub(crate) struct PastOccurrence {
     pub(super) meeting: AgendaMeeting,
     pub(super) started_at: Timestamp,
     pub(super) ended_at: Timestamp,
+    /// Present, and `true`, if only hosts or a backstage were there, and nothing was recorded or streamed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_preparation: bool,
     /// The number of people who attended. Only for hosts and co-hosts.
     pub(super) participant_count: Option<u32>,
     /// Its recordings that the caller can play, oldest first.

@@ -150,6 +150,6 @@ fn rows_of_visits(one: &PersonAttendance, dialect: Dialect) -> Vec<[String; 8]> 
     rows.collect()
 }
 
-fn minutes(seconds: u64, dialect: Dialect) -> String {
+pub(super) fn minutes(seconds: u64, dialect: Dialect) -> String {
     dialect.decimal(one_decimal(seconds, MINUTE_SECONDS))
 }

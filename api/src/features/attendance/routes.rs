@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{MeetingStatus, Timestamp};
-use plenary_directory::state::{Attendee, ContentKind, State};
+use plenary_directory::state::{Attendee, ContentKind, HeldOccurrence, State};
 
 use super::occurrence::{self, read_at};
 use super::roll::{Roll, Rows, table};
+use super::series::SeriesAttendance;
 use super::view::{AttendanceList, HeldOccurrenceList, HeldOccurrenceView};
 use crate::auth::Action;
 use crate::http::access::MeetingRequest;
@@ -25,7 +26,9 @@ use crate::http::streamed;
 /// The default number of people on a page.
 const DEFAULT_LIMIT: usize = 200;
 
-pub(crate) fn endpoints() -> [Endpoint; 3] {
+pub(crate) fn endpoints() -> [Endpoint; 5] {
+    const SERIES: &str = "/api/meeting/{meeting_id}/attendance/series";
+    const SERIES_EXPORT: &str = "/api/meeting/{meeting_id}/attendance/series/export";
     let (view, analyse) = (Access::Member(Action::ViewRecordings), Access::Member(Action::ViewAnalytics));
     [
         Endpoint::get("/api/meeting/{meeting_id}/held-occurrences", "List the occurrences that were held", view, held)
@@ -36,11 +39,16 @@ pub(crate) fn endpoints() -> [Endpoint; 3] {
             ),
         Endpoint::get("/api/meeting/{meeting_id}/attendance", "Get the attendance of an occurrence", analyse, list)
             .query(read_list)
-            .description("Without `at`, returns the latest occurrence that has ended."),
+            .description("Without `at`, returns the latest occurrence that has ended and was no preparation."),
         Endpoint::get("/api/meeting/{meeting_id}/attendance/export", "Export attendance as a file", analyse, export)
             .query(read_export)
             .media_types(MEDIA_TYPES)
-            .description("Without `at`, exports the latest occurrence that has ended."),
+            .description("Without `at`, exports the latest occurrence that has ended and was no preparation."),
+        Endpoint::get(SERIES, "Get the attendance of all dates", analyse, list_series).query(read_page),
+        Endpoint::get(SERIES_EXPORT, "Export the attendance of all dates as a file", analyse, export_series)
+            .query(read_format)
+            .media_types(MEDIA_TYPES)
+            .description("A CSV file has a column with the minutes of each date."),
     ]
 }
 
@@ -72,28 +80,82 @@ fn find_held(state: &State, request: &ParticipantRequest) -> Result<ApiResponse<
     Ok(ApiResponse::new(state.revision(), data))
 }
 
-/// Returns the revision and the whole attendance of an occurrence.
-async fn attendance(
+/// Returns the revision, and what `find` makes of the state with a function that lists an occurrence's people.
+async fn with_rolls<T: Send + 'static>(
     request: &MeetingRequest,
     consistency: Consistency,
-    at: Option<Timestamp>,
-) -> Result<(u64, AttendanceList), Problem> {
+    find: impl FnOnce(&State, &dyn Fn(&HeldOccurrence) -> AttendanceList) -> Result<T, Problem> + Send + 'static,
+) -> Result<(u64, T), Problem> {
     let state = request.check_read(consistency, ContentKind::Attendance.readers()).await?;
     let (id, uses_directory) = (request.id, request.user.is_member());
     let sees_addresses =
         state.meeting(id).is_some_and(|meeting| request.user.standing(&state, meeting).sees_addresses());
     let find = move || {
         let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
-        let held = occurrence::find(&state, id, at)?;
-        let mut list = Roll { state: &state, meeting, uses_directory }.list(&held);
-        if !sees_addresses {
-            // Absent invitees may have no name but their address.
-            list.people.retain(|one| !one.attendance.visits.is_empty());
-            list.people.iter_mut().for_each(|one| (one.email, one.user_id) = (None, None));
-        }
-        Ok::<_, Problem>((state.revision(), list))
+        let list_of = |held: &HeldOccurrence| {
+            let mut list = Roll { state: &state, meeting, uses_directory }.list(held);
+            if !sees_addresses {
+                // Absent invitees may have no name but their address.
+                list.people.retain(|one| !one.attendance.visits.is_empty());
+                list.people.iter_mut().for_each(|one| (one.email, one.user_id) = (None, None));
+            }
+            list
+        };
+        Ok::<_, Problem>((state.revision(), find(&state, &list_of)?))
     };
     request.app.exports.run_for(id.to_string(), find).await?
+}
+
+/// Returns the revision and the whole attendance of an occurrence.
+async fn attendance(
+    request: &MeetingRequest,
+    consistency: Consistency,
+    at: Option<Timestamp>,
+) -> Result<(u64, AttendanceList), Problem> {
+    let id = request.id;
+    with_rolls(request, consistency, move |state, list_of| Ok(list_of(&occurrence::find(state, id, at)?))).await
+}
+
+async fn series(request: &MeetingRequest, consistency: Consistency) -> Result<(u64, SeriesAttendance), Problem> {
+    let id = request.id;
+    with_rolls(request, consistency, move |state, list_of| {
+        let mut held = state.held_occurrences(id);
+        held.retain(|one| !one.is_preparation);
+        Ok(SeriesAttendance::new(held.iter().map(|one| one.started_at).collect(), held.iter().map(list_of)))
+    })
+    .await
+}
+
+async fn list_series(
+    request: MeetingRequest,
+    consistency: Consistency,
+    query: Parameters,
+) -> Result<Paged<SeriesAttendance>, Problem> {
+    let page = parameters(query, |fields| Some(read_page(fields)))?;
+    let (revision, all) = series(&request, consistency).await?;
+    let (people, next) = page.take_by_position(all.people.into_iter());
+    Ok(ApiResponse::new(revision, SeriesAttendance { people, ..all }).with_next_cursor(next))
+}
+
+async fn export_series(
+    request: MeetingRequest,
+    consistency: Consistency,
+    query: Parameters,
+) -> Result<FileResponse<ApiResponse<SeriesAttendance>>, Problem> {
+    let (format, dialect) = parameters(query, read_format)?;
+    let (revision, all) = series(&request, consistency).await?;
+    let write = move || match format {
+        FileFormat::Csv => all.table(dialect),
+        FileFormat::Json => {
+            let SeriesAttendance { dates, people } = all;
+            streamed::json_list(|people| SeriesAttendance { dates, people }, people.into_iter()).success().into_parts()
+        }
+    };
+    Ok(format.response("attendance", revision, streamed::export(&request.app, request.id, write).await?))
+}
+
+fn read_page(fields: &mut Fields<'_>) -> Page<usize> {
+    Page::read(fields, DEFAULT_LIMIT)
 }
 
 async fn list(
@@ -105,10 +167,8 @@ async fn list(
     let (revision, all) = attendance(&request, consistency, at).await?;
     let wanted = all.people.into_iter().filter(|one| has_attended != Some(one.attendance.visits.is_empty()));
     // An occurrence that has ended gains no people, so a position is a good cursor.
-    let later = wanted.enumerate().skip(page.after().map_or(0, |last| last.saturating_add(1)));
-    let (people, next) = page.take_from(later, |(place, _)| *place);
-    let data = AttendanceList { people: people.into_iter().map(|(_, one)| one).collect(), ..all };
-    Ok(ApiResponse::new(revision, data).with_next_cursor(next))
+    let (people, next) = page.take_by_position(wanted);
+    Ok(ApiResponse::new(revision, AttendanceList { people, ..all }).with_next_cursor(next))
 }
 
 async fn export(
@@ -132,7 +192,7 @@ async fn export(
 fn read_list(fields: &mut Fields<'_>) -> (Option<Timestamp>, Option<bool>, Page<usize>) {
     fields.about("status", "Only the people who `attended`, or only the invitees who were `absent`.");
     let has_attended = fields.choice("status", &[("attended", true), ("absent", false)]);
-    (read_at(fields), has_attended, Page::read(fields, DEFAULT_LIMIT))
+    (read_at(fields), has_attended, read_page(fields))
 }
 
 fn read_export(fields: &mut Fields<'_>) -> Option<(Option<Timestamp>, (FileFormat, Dialect), Rows)> {

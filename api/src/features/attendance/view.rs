@@ -22,6 +22,9 @@ pub(crate) struct HeldOccurrenceList {
 pub(crate) struct HeldOccurrenceView {
     started_at: Timestamp,
     ended_at: Timestamp,
+    /// Present, and `true`, if only hosts or a backstage were there, and nothing was recorded or streamed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_preparation: bool,
     /// How long the caller attended; `null` if they did not, or if the attendance has expired.
     own_seconds: Option<u64>,
     /// The number of people who attended; `null` unless the caller is a host or co-host.
@@ -35,6 +38,7 @@ impl HeldOccurrenceView {
         Self {
             started_at: held.started_at,
             ended_at: held.ended_at,
+            is_preparation: held.is_preparation,
             own_seconds: own.map(|own| seconds(own.attended_ms())),
             people: shows_totals.then_some(held.people),
             attended_seconds: shows_totals.then_some(seconds(held.attended_ms)),

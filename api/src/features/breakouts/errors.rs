@@ -1,6 +1,6 @@
 //! The errors for rejected commands about breakout rooms.
 
-use plenary_directory::state::{BREAKOUT_ROOMS_MAX, BreakoutRejection};
+use plenary_directory::state::{BREAKOUT_ROOMS_MAX, BreakoutRejection, PLANNED_DATES_MAX};
 
 use crate::http::problem::{Code, Problem};
 
@@ -20,10 +20,23 @@ impl From<BreakoutRejection> for Problem {
                 Code::Conflict,
                 "the breakout rooms are closed: a host can set `open` to true with PATCH …/breakout-rooms",
             ),
-            BreakoutRejection::TooMany => Self::new(
-                Code::Conflict,
+            BreakoutRejection::TooMany => Self::of_limit(
+                "breakout_rooms",
+                BREAKOUT_ROOMS_MAX,
                 format!("a meeting can have at most {BREAKOUT_ROOMS_MAX} breakout rooms: delete some of them"),
             ),
+            BreakoutRejection::NoPlan => Self::new(
+                Code::NotFound,
+                "no groups are prepared for this date: take a `planned_for` from GET …/planned-groups",
+            ),
+            BreakoutRejection::TooManyPlans => Self::of_limit(
+                "planned_dates",
+                PLANNED_DATES_MAX,
+                format!("a series can have groups for at most {PLANNED_DATES_MAX} dates: delete those of past dates"),
+            ),
+            BreakoutRejection::Open => {
+                Self::new(Code::Conflict, "the breakout rooms are open: close them before you replace them")
+            }
             BreakoutRejection::NotAllowed => Self::new(
                 Code::AccessDenied,
                 "participants can't choose their room: ask a host to move you, or to set `participants_choose`",

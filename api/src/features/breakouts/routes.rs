@@ -26,7 +26,7 @@ use crate::http::spreadsheet::{Dialect, mark, optional};
 use crate::http::streamed::{self, Parts, parts};
 
 /// The maximum length of a room's name in characters.
-const MAX_NAME: usize = 60;
+pub(super) const MAX_NAME: usize = 60;
 
 /// The maximum time until open rooms close automatically: one day.
 const MAX_SECONDS: u64 = 86_400;

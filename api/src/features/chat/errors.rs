@@ -22,12 +22,14 @@ impl From<ChatRejection> for Problem {
                 Code::AccessDenied,
                 "`reply_to` is a private message: set `to` to the other person in that conversation",
             ),
-            ChatRejection::TooManyEmojis { limit } => Self::new(
-                Code::Conflict,
+            ChatRejection::TooManyEmojis { limit } => Self::of_limit(
+                "emojis_per_message",
+                limit,
                 format!("a message can have at most {limit} different reactions: choose an existing one"),
             ),
-            ChatRejection::TooManyReactions { limit } => Self::new(
-                Code::Conflict,
+            ChatRejection::TooManyReactions { limit } => Self::of_limit(
+                "chat_reactions",
+                limit,
                 format!("the messages of a meeting can have at most {limit} reactions in total"),
             ),
             ChatRejection::PrivateChatLimited => {

@@ -20,8 +20,9 @@ impl From<HandoverRejection> for Problem {
                 Code::Conflict,
                 "archived meetings are still being handed to this user: try again in a few minutes",
             ),
-            HandoverRejection::TooManyIds => Self::new(
-                Code::Conflict,
+            HandoverRejection::TooManyIds => Self::of_limit(
+                "linked_ids",
+                LINKED_IDS_MAX,
                 format!("one person can have at most {LINKED_IDS_MAX} ids: hand over the meetings instead"),
             ),
         }

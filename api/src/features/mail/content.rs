@@ -12,6 +12,7 @@ use super::language::{Language, fill_plain};
 use super::page::{Page, one_line};
 use super::recurrence::describe;
 use crate::auth::User;
+use crate::auth::confirmation_link::ConfirmationLink;
 use crate::auth::{CodeKey, MeetingCode, ResetLink, Tokens};
 
 /// The content of an email.
@@ -62,6 +63,16 @@ impl Writer<'_> {
             );
             return Some(letter(state, mail, page));
         }
+        if let MailKind::Confirmation { name } = &mail.kind {
+            let claims = ConfirmationLink { meeting: mail.meeting, email: mail.address.clone(), name: name.clone() };
+            let token = self.tokens.issue_confirmation(&claims, mail.written_at)?;
+            let link = format!("{}#confirm={token}", link(self.address, mail.meeting));
+            return Some(letter(
+                state,
+                mail,
+                confirmation(Language::of(state, mail), state.meeting(mail.meeting)?, Some(&link)),
+            ));
+        }
         let MailKind::PasswordReset { user, password_revision } = &mail.kind else { return self.letter(state, mail) };
         let account = state.account(&mail.tenant, user)?;
         let link = ResetLink { replaces: *password_revision, ..ResetLink::new(account) };
@@ -85,6 +96,9 @@ impl Writer<'_> {
                 mail,
                 super::account_invitation::page(language, state, state.invitation(*invitation)?, None),
             ),
+            MailKind::Confirmation { .. } => {
+                letter(state, mail, confirmation(language, state.meeting(mail.meeting)?, None))
+            }
             MailKind::Reminder { start } => {
                 let about = about(state.meeting(mail.meeting)?);
                 about.letter(self, about.reminder(*start), None, None)
@@ -112,9 +126,7 @@ impl Writer<'_> {
     /// who can't sign in.
     fn link(&self, state: &State, mail: &Mail, meeting: &Meeting) -> (String, bool) {
         let plain = link(self.address, meeting.id);
-        let can_sign_in =
-            state.users_at(&meeting.tenant, &mail.address).any(|user| state.signs_in_here(&meeting.tenant, user));
-        let by_mail = !can_sign_in && User::invited_at(state, meeting, &mail.address).is_some();
+        let by_mail = User::needs_mail_link(state, meeting, &mail.address);
         match self.tokens.issue_invited(meeting.id, &mail.address).filter(|_| by_mail) {
             Some(token) => (format!("{plain}#invitation={token}"), true),
             None => (plain, false),
@@ -137,6 +149,19 @@ fn letter(state: &State, mail: &Mail, page: Page) -> RenderedEmail {
         html: page.html(),
         calendar: None,
     }
+}
+
+/// The email that confirms a registration. Anybody can cause it, so it has only our words and the meeting's title.
+/// Without a `link`, it is the copy that administrators see in the outbox.
+fn confirmation(language: &'static Language, meeting: &Meeting, link: Option<&str>) -> Page {
+    let texts = &language.texts;
+    let page =
+        Page::new(language, &texts.confirmation_subject, "meeting", &meeting.name).line(&texts.confirmation).title();
+    let page = match link {
+        Some(link) => page.link(&texts.confirmation_link, link),
+        None => page.line(&texts.hidden_link),
+    };
+    page.line(&texts.confirmation_unwanted)
 }
 
 /// The data for an email about a meeting.
@@ -191,7 +216,12 @@ impl<'a> AboutMeeting<'a> {
             Some(site) => language.fill(&texts.invitation_on_site, &[("host", &host), ("site", site)]),
             None => language.fill(&texts.invitation, &[("host", &host)]),
         };
-        let page = self.page(&texts.invitation_subject).line(opening).title().lines(self.next());
+        let page = if message.is_empty() && self.state.registrant(self.meeting.id, &self.mail.address).is_some() {
+            self.page(&texts.registered_subject).line(&texts.registered)
+        } else {
+            self.page(&texts.invitation_subject).line(opening)
+        };
+        let page = page.title().lines(self.next());
         self.with_link(page.lines(self.recurrence()).quote(message))
             // The code does not replace a personal link, which is the recipient's only credential.
             .lines((!self.is_personal).then(|| fill_plain(&texts.code, &[("code", &self.code.to_string())])))

@@ -156,7 +156,7 @@ fn recipient<'a>(state: &'a State, mail: &Mail) -> Option<&'a UserId> {
 fn author<'a>(state: &'a State, mail: &'a Mail) -> Option<&'a UserId> {
     match &mail.kind {
         MailKind::Invitation { .. } | MailKind::Change { .. } | MailKind::Cancellation { .. } => mail.sender(),
-        MailKind::Reminder { .. } => Some(&state.meeting(mail.meeting)?.creator),
+        MailKind::Reminder { .. } | MailKind::Confirmation { .. } => Some(&state.meeting(mail.meeting)?.creator),
         MailKind::AccountInvitation { invitation } => state.invitation(*invitation)?.created_by.as_ref(),
         MailKind::Webhook { webhook, .. } => state.webhook(&mail.tenant, *webhook)?.created_by.as_ref(),
         MailKind::PasswordReset { .. } => None,

@@ -35,6 +35,7 @@ pub(crate) enum EmailType {
     Cancellation,
     PasswordReset,
     Webhook,
+    Confirmation,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -58,6 +59,7 @@ impl EmailView {
             r#type: match mail.kind {
                 MailKind::Invitation { .. } => EmailType::Invitation,
                 MailKind::AccountInvitation { .. } => EmailType::AccountInvitation,
+                MailKind::Confirmation { .. } => EmailType::Confirmation,
                 MailKind::Reminder { .. } => EmailType::Reminder,
                 MailKind::Change { .. } => EmailType::Change,
                 MailKind::Cancellation { .. } => EmailType::Cancellation,

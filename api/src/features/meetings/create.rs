@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Features, MeetingDefaults, MeetingId, MeetingType, Permission, RoomId};
+use plenary_directory::model::{
+    Features, MeetingDefaults, MeetingId, MeetingType, Permission, RegistrationMode, Role, RoomId,
+};
 use plenary_directory::state::{Command, ENCRYPTED_PARTICIPANTS_MAX, NewMeeting};
 use uuid::Uuid;
 
@@ -18,7 +20,7 @@ use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
 use crate::http::origin::Site;
-use crate::http::problem::Problem;
+use crate::http::problem::{Code, Problem};
 use crate::http::response::{ApiResponse, Created};
 use crate::http::revision::write;
 
@@ -41,24 +43,50 @@ pub(crate) async fn create(
     if let (Some(recurrence), Some(start)) = (draft.recurrence.take().flatten(), draft.start_time.flatten()) {
         draft.recurrence = Some(Some(planned(&app.directory().read_local(), None, recurrence, start).await?));
     }
+    // The web client always sends these, and must be able to create meetings during an upgrade.
+    draft.breakout_permissions.take_if(|_| app.directory().read_local().cluster_version() < 6);
     people::remember(&app, &user).await;
-    let named = draft.co_hosts.take().unwrap_or_default();
+    let (named, presenters) = (draft.co_hosts.take().unwrap_or_default(), draft.presenters.take().unwrap_or_default());
     let new = new_meeting(MeetingId::from_uuid(app.codes.unused_id()), &user, name, draft, password_hash, usual);
+    check_registration(&app, new.webinar.registration, new.guests_allowed, new.password_hash.is_some())?;
     let (id, kind) = (new.id, type_name(new.meeting_type));
     let before = app.directory().read_local();
     // Co-hosts are appointed afterwards, and their rejection must not leave a meeting behind.
     before.check_co_hosts(&user.tenant, Some(&user.id), &named, &[])?;
+    before.check_invitees(&user.tenant, Some(&user.id), &presenters, &[])?;
     let command = Command::CreateMeeting(Arc::new(new));
     let written = write(&app, &user.requester, &before, id, command).await;
     let (state, written) = written.map_err(Problem::with_meeting_limit)?;
     let id = user.created_id(&state).map_or(id, MeetingId::from_uuid);
-    let state = co_hosts::appoint(&app, &user.requester, state, id, &named).await?;
-    let revision = if named.is_empty() { written.revision } else { state.revision() };
+    let state = co_hosts::appoint(&app, &user.requester, state, id, &named, Role::CoHost).await?;
+    let state = co_hosts::appoint(&app, &user.requester, state, id, &presenters, Role::Presenter).await?;
+    let revision = if named.is_empty() && presenters.is_empty() { written.revision } else { state.revision() };
     let meeting = state.listed_meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let message = format!("{kind} meeting created successfully");
     let mut view = MeetingView::new(&meeting).with_code(&app.codes);
     view.join_url = Some(site.link(&app, &format!("/m/{id}")));
     Ok(Created(ApiResponse::new(revision, view).with_message(message)))
+}
+
+/// Refuses to turn on a registration that nobody could complete.
+pub(super) fn check_registration(
+    app: &App,
+    mode: RegistrationMode,
+    guests_allowed: bool,
+    has_password: bool,
+) -> Result<(), Problem> {
+    let message = if mode == RegistrationMode::Off {
+        return Ok(());
+    } else if !app.settings.sends_mails {
+        "registration needs a mail server to confirm addresses: ask your administrator to set `mail.smtp`"
+    } else if !guests_allowed {
+        "people who register join as guests: set `guests_allowed`"
+    } else if has_password {
+        "a registration replaces the password: remove `meeting_password`"
+    } else {
+        return Ok(());
+    };
+    Err(Problem::of_field(Code::ValidationFailed, "webinar.registration", "not_allowed", message))
 }
 
 fn new_meeting(
@@ -76,9 +104,11 @@ fn new_meeting(
         (None, None) => MeetingType::Instant,
     };
     let waiting_room = draft.waiting_room_enabled.unwrap_or(usual.waiting_room_enabled);
-    // By default, guests can join only if a password or a waiting room protects the meeting, and no application
+    // By default, guests can join only if a password, a waiting room or a registration protects the meeting, and no application
     // lets its own users in.
-    let has_access_control = (password_hash.is_some() || waiting_room) && user.id.integration_name().is_none();
+    let has_registration = draft.webinar.is_some_and(|webinar| webinar.registration != RegistrationMode::Off);
+    let has_access_control =
+        (password_hash.is_some() || waiting_room || has_registration) && user.id.integration_name().is_none();
     let e2ee = draft.e2ee.unwrap_or(false);
     // Defaults give way to encryption, which needs the whole roster and few people. A lock still rejects the meeting.
     let (usual_permissions, usual_limit) = if e2ee {
@@ -110,6 +140,8 @@ fn new_meeting(
         recording: draft.recording.unwrap_or_default(),
         recording_access: draft.recording_access.unwrap_or(usual.recording_access),
         recurrence,
+        webinar: draft.webinar.unwrap_or_default(),
+        breakout_permissions: draft.breakout_permissions.unwrap_or_default(),
         ..defaults
     }
     .measured()

@@ -6,8 +6,8 @@ use plenary_calendar::occurrences::{Occurrences, rule_fault};
 use plenary_calendar::rule::Rule;
 use plenary_calendar::zone::Zone;
 use plenary_directory::model::{
-    ChatHistory, Features, MeetingType, MovedOccurrence, Permission, PrivateChat, RecordingAccess, RecordingConfig,
-    Recurrence, Timestamp,
+    BreakoutPermissions, ChatHistory, Features, MeetingType, MovedOccurrence, Permission, PrivateChat, RecordingAccess,
+    RecordingConfig, Recurrence, RegistrationMode, Timestamp, WebinarSettings,
 };
 use serde_json::{Map, Value};
 
@@ -34,6 +34,11 @@ const TYPES: [(&str, MeetingType); 3] =
     [("instant", MeetingType::Instant), ("scheduled", MeetingType::Scheduled), ("recurring", MeetingType::Recurring)];
 const PRIVATE_CHATS: [(&str, PrivateChat); 2] = [("everyone", PrivateChat::Everyone), ("hosts", PrivateChat::Hosts)];
 const CHAT_HISTORIES: [(&str, ChatHistory); 2] = [("visible", ChatHistory::Visible), ("hidden", ChatHistory::Hidden)];
+const REGISTRATION_MODES: [(&str, RegistrationMode); 3] = [
+    ("off", RegistrationMode::Off),
+    ("automatic", RegistrationMode::Automatic),
+    ("approval", RegistrationMode::Approval),
+];
 const STORAGES: [(&str, &str); 2] = [("local", "local"), ("cloud", "cloud")];
 
 const PASSWORD: Protective = Protective::with_text("meeting_password")
@@ -63,6 +68,8 @@ pub(crate) struct Draft {
     pub(crate) invited: Option<Vec<String>>,
     /// The user ids and addresses of all co-hosts.
     pub(crate) co_hosts: Option<Vec<String>>,
+    /// The same for presenters.
+    pub(crate) presenters: Option<Vec<String>>,
     pub(crate) meta_data: Option<String>,
     pub(crate) meeting_type: Option<MeetingType>,
     pub(crate) max_participants: Option<u32>,
@@ -80,6 +87,8 @@ pub(crate) struct Draft {
     pub(crate) chat_history: Option<ChatHistory>,
     pub(crate) recording: Option<RecordingConfig>,
     pub(crate) recording_access: Option<RecordingAccess>,
+    pub(crate) webinar: Option<WebinarSettings>,
+    pub(crate) breakout_permissions: Option<BreakoutPermissions>,
     /// The new recurrence rule; `Some(None)` removes it.
     pub(crate) recurrence: Option<Option<Recurrence>>,
 }
@@ -92,6 +101,8 @@ pub(crate) struct CurrentValues {
     pub(crate) features: Features,
     pub(crate) recording: RecordingConfig,
     pub(crate) recurrence: Option<Recurrence>,
+    pub(crate) webinar: WebinarSettings,
+    pub(crate) breakout_permissions: BreakoutPermissions,
 }
 
 impl Draft {
@@ -106,6 +117,17 @@ impl Draft {
             "co_hosts",
             "All co-hosts: user ids and email addresses. They are invited too. Other co-hosts become attendees. \
              `GET …/invitees` lists them.",
+        );
+        fields.about(
+            "presenters",
+            "All invited presenters, such as a webinar's panellists: user ids and email addresses. They are invited too. \
+             Other invited presenters become attendees.",
+        );
+        fields.about("webinar", "The settings for a public audience. Omitted ones are unchanged.");
+        fields.about(
+            "breakout_permissions",
+            "What attendees may do in a breakout room, even if `attendee_permissions` denies it. A permission that the \
+             policy locks stays `false`.",
         );
         fields.about("meeting_meta_data", "Any JSON object that your application stores with the meeting.");
         fields.about(
@@ -155,6 +177,12 @@ impl Draft {
             location: or_empty(fields, "meeting_location", |fields, name| fields.paragraphs(name, 0..=500)),
             invited: or_empty(fields, "participants", |fields, name| fields.people(name, MAX_INVITED)),
             co_hosts: or_empty(fields, "co_hosts", co_hosts::read),
+            presenters: or_empty(fields, "presenters", co_hosts::read),
+            webinar: fields.protective(Protective::always("webinar"), |fields, name| {
+                fields.object(name, |inner| webinar(inner, current.webinar))
+            }),
+            breakout_permissions: fields
+                .object("breakout_permissions", |inner| in_breakout_rooms(inner, current.breakout_permissions)),
             meta_data: or_empty(fields, "meeting_meta_data", |fields, name| fields.free_object(name, MAX_META_BYTES))
                 .map(remove_server_key),
             meeting_type: fields.choice("meeting_type", &TYPES),
@@ -367,6 +395,37 @@ fn permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
     fields.about("ask_anonymously", "Attendees who can ask questions can do so without their name.");
     let read = |permission: Permission| Some((permission, read_switch(fields, permission.name())?));
     Permission::ALL.into_iter().filter_map(read).collect()
+}
+
+fn webinar(fields: &mut Fields<'_>, current: WebinarSettings) -> WebinarSettings {
+    fields.about("review_questions", "Attendees see a question only after a host or co-host has approved it.");
+    fields.about("presenters_answer", "Presenters can answer questions.");
+    fields.about("backstage", "Each start opens the backstage. Attendees wait until `POST …/go-live`.");
+    fields.about(
+        "registration",
+        "People who are not invited must register: `automatic` approves every confirmed address, and with `approval` \
+         a host does. Needs `guests_allowed`, no password, and a mail server.",
+    );
+    let mut protective = |name, old| fields.protective(Protective::when(name, true), Fields::boolean).unwrap_or(old);
+    WebinarSettings {
+        review_questions: protective("review_questions", current.review_questions),
+        backstage: protective("backstage", current.backstage),
+        presenters_answer: fields.boolean("presenters_answer").unwrap_or(current.presenters_answer),
+        registration: fields
+            .protective(Protective::unless("registration", "off"), |fields, name| {
+                fields.choice(name, &REGISTRATION_MODES)
+            })
+            .unwrap_or(current.registration),
+    }
+}
+
+fn in_breakout_rooms(fields: &mut Fields<'_>, current: BreakoutPermissions) -> BreakoutPermissions {
+    fields.about("share_screen", "Attendees can share their screens and present slides.");
+    fields.about("draw", "Attendees can draw.");
+    BreakoutPermissions {
+        share_screen: read_switch(fields, "share_screen").unwrap_or(current.share_screen),
+        draw: read_switch(fields, "draw").unwrap_or(current.draw),
+    }
 }
 
 fn recording(fields: &mut Fields<'_>, current: &RecordingConfig) -> RecordingConfig {

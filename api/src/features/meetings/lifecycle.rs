@@ -1,4 +1,4 @@
-//! `POST …/start`, `…/pause`, `…/resume`, `…/leave`, `…/end` and `…/reopen`. All are idempotent. Also `DELETE`.
+//! `POST …/start`, `…/go-live`, `…/pause`, `…/resume`, `…/leave`, `…/end` and `…/reopen`. All are idempotent. Also `DELETE`.
 //!
 //! An administrator can end and delete any meeting of their tenant, but learns nothing about its content that way.
 
@@ -53,6 +53,13 @@ pub(crate) async fn start(
         live_stats: MeetingActivity::new(&state, meeting, app.services.clock.now()),
     };
     Ok(ApiResponse::new(written.revision, data).with_message("Meeting started successfully"))
+}
+
+/// Ends the backstage.
+pub(crate) async fn go_live(request: ParticipantRequest) -> Result<MessageResponse, Problem> {
+    let command = Command::Schedule(ScheduleCommand::GoLive { meeting: request.id });
+    let (_, written) = request.write(Action::StartMeeting, command).await?;
+    Ok(MessageResponse::new(written.revision, "The meeting is live"))
 }
 
 /// Stops forwarding audio and video. The chat remains open.

@@ -180,7 +180,7 @@ impl Filter {
         user: &User,
         meetings: impl Iterator<Item = Cow<'s, Meeting>>,
     ) -> Paged<Vec<ListedMeeting>> {
-        let matching = meetings.filter(|meeting| self.matches(meeting));
+        let matching = meetings.filter(|meeting| self.matches(state, meeting));
         let (page, next) = self.page.take_from(matching, |meeting| meeting.id);
         let shows_activity = |meeting: &Meeting| self.scope == Scope::All || !awaits_admission(state, meeting, user);
         let listed = |meeting: &Meeting| ListedMeeting::new(state, codes, meeting, user, shows_activity(meeting));
@@ -188,9 +188,13 @@ impl Filter {
         ApiResponse::new(state.revision(), data).with_next_cursor(next)
     }
 
-    fn matches(&self, meeting: &Meeting) -> bool {
+    fn matches(&self, state: &State, meeting: &Meeting) -> bool {
         let time = meeting.effective_start();
-        let holds = |text: &String| [&meeting.name, &meeting.description].iter().any(|one| folded(one).contains(text));
+        let creator = || state.person(&meeting.tenant, &meeting.creator).filter(|_| self.scope == Scope::All);
+        let holds = |text: &String| {
+            let mut texts = [&meeting.name, &meeting.description].into_iter().chain(creator().map(|one| &one.name));
+            texts.any(|one| folded(one).contains(text))
+        };
         self.status.is_none_or(|status| meeting.status == status)
             && self.from.is_none_or(|from| time >= from)
             && self.to.is_none_or(|to| time < to)

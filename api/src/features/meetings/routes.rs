@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use axum::http::header::IF_NONE_MATCH;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
-use plenary_directory::model::{ChatHistory, Meeting, MeetingId, MeetingType, Permission, PrivateChat};
+use plenary_directory::model::{ChatHistory, Meeting, MeetingId, MeetingType, Permission, PrivateChat, Role};
 use plenary_directory::state::{Command, FeatureRejection, MeetingPatch, OptionalField, Rejection};
 
 use super::draft::{CurrentValues, Draft};
@@ -73,6 +73,15 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         )
         .query(lifecycle::read_keep_scheduled)
         .description("A rehearsal (`keep_scheduled`) that is empty for two minutes becomes `scheduled` again."),
+        Endpoint::post(
+            "/api/meeting/{meeting_id}/go-live",
+            "End the backstage",
+            Access::Member(Action::StartMeeting),
+            lifecycle::go_live,
+        )
+        .description(
+            "Lets the attendees in, and starts an automatic recording. Has no effect on a meeting that is live.",
+        ),
         Endpoint::post(
             "/api/meeting/{meeting_id}/end",
             "End a meeting",
@@ -218,6 +227,8 @@ async fn try_update(
         features: meeting.features,
         recording: meeting.recording.clone(),
         recurrence: meeting.recurrence.clone(),
+        webinar: meeting.webinar,
+        breakout_permissions: meeting.breakout_permissions,
     };
     let becomes_series = |draft: &Draft| {
         let is_asked = draft.meeting_type == Some(MeetingType::Recurring) && matches!(draft.recurrence, Some(Some(_)));
@@ -264,16 +275,28 @@ async fn try_update(
         Some(None) => Some(None),
         None => None,
     };
-    let named = draft.co_hosts.take();
+    if let Some(webinar) = draft.webinar.filter(|webinar| webinar.registration != meeting.webinar.registration) {
+        let has_password = password_hash.as_ref().unwrap_or(&meeting.password_hash).is_some();
+        let guests_allowed = draft.guests_allowed.unwrap_or(meeting.guests_allowed);
+        create::check_registration(app, webinar.registration, guests_allowed, has_password)?;
+    }
+    let (named, presenters) = (draft.co_hosts.take(), draft.presenters.take());
     let mut patch = patch(draft, meeting, password_hash);
-    if !is_moderation(&patch) || named.is_some() {
+    if !is_moderation(&patch) || named.is_some() || presenters.is_some() {
         request.check(Action::UpdateMeeting).await?;
     } else if !request.may(&state, Action::UpdateMeeting) {
         // `apply` checks this too, but only from cluster version 5.
         state.check_change_by_acting_host(meeting, &patch)?;
         patch.is_by_acting_host = state.cluster_version() >= 5;
     }
-    let named = named.filter(|named| co_hosts::would_change(&state, meeting, named));
+    let changes = |named: &[String], role| co_hosts::would_change(&state, meeting, named, role);
+    let named = named.filter(|named| changes(named, Role::CoHost));
+    // A co-host can become a presenter in the same request.
+    let presenters = presenters.filter(|presenters| named.is_some() || changes(presenters, Role::Presenter));
+    if let Some(presenters) = &presenters {
+        request.check(Action::AssignRoles).await?;
+        state.check_invitees(&meeting.tenant, request.user().map(|user| &user.id), presenters, &meeting.invited)?;
+    }
     let command = Command::UpdateMeeting { meeting: id, patch: Arc::new(patch), expected };
     if let Some(named) = &named {
         request.check(Action::AssignRoles).await?;
@@ -284,7 +307,7 @@ async fn try_update(
         }
         // An update with an outdated `If-Match` fails below, and must not change any role.
         if expected.is_none_or(|expected| expected == meeting.revision) {
-            co_hosts::demote_others(app, requester, &state, meeting, named).await?;
+            co_hosts::demote_others(app, requester, &state, meeting, named, Role::CoHost).await?;
         }
     }
     let written = write(app, requester, &state, id, command).await;
@@ -294,8 +317,14 @@ async fn try_update(
         }
         problem.with_meeting_limit()
     })?;
-    let after = co_hosts::appoint(app, requester, after, id, named.as_deref().unwrap_or_default()).await?;
-    let revision = if named.is_some() { after.revision() } else { written.revision };
+    let mut after =
+        co_hosts::appoint(app, requester, after, id, named.as_deref().unwrap_or_default(), Role::CoHost).await?;
+    if let Some((presenters, meeting)) = presenters.as_ref().zip(after.meeting(id)) {
+        co_hosts::demote_others(app, requester, &after, meeting, presenters, Role::Presenter).await?;
+        after =
+            co_hosts::appoint(app, requester, app.directory().read_local(), id, presenters, Role::Presenter).await?;
+    }
+    let revision = if named.is_some() || presenters.is_some() { after.revision() } else { written.revision };
     let (tag, response) = respond(app, &after, revision, id, request.sees_addresses(&after)).await?;
     Ok((tag, response.with_message("Meeting updated successfully")))
 }
@@ -382,6 +411,8 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         private_chat: draft.private_chat.filter(|chat| *chat != meeting.private_chat),
         chat_history: draft.chat_history.filter(|history| *history != meeting.chat_history),
         recording_access: draft.recording_access.filter(|access| *access != meeting.recording_access),
+        webinar: draft.webinar.filter(|webinar| *webinar != meeting.webinar),
+        breakout_permissions: draft.breakout_permissions.filter(|wanted| *wanted != meeting.breakout_permissions),
         features: draft.features,
         permissions: draft.permissions.into_iter().filter(is_needed).collect(),
         recording: draft.recording,

@@ -2,11 +2,12 @@
 
 use plenary_calendar::rule::Rule;
 use plenary_directory::model::{
-    AttendeePermissions, ChatHistory, Features, Meeting, MeetingId, MeetingStatus, MeetingType, ParticipantId,
-    PrivateChat, RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
+    AttendeePermissions, BreakoutPermissions, ChatHistory, Features, Meeting, MeetingId, MeetingStatus, MeetingType,
+    ParticipantId, PrivateChat, RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId,
+    WebinarSettings,
 };
 use plenary_directory::state::{Attendance, State};
-use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState};
+use plenary_protocol::{FeatureName, LiveCaptionsInfo, MeetingSettings, MeetingState, PermissionName};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Map, Value};
@@ -114,6 +115,12 @@ pub(crate) struct MeetingView {
     /// Absent while it is `tracks`.
     #[serde(skip_serializing_if = "Option::is_none")]
     recording_access: Option<RecordingAccess>,
+    /// Absent while all of them are off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    webinar: Option<WebinarSettings>,
+    /// Absent while both are `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    breakout_permissions: Option<BreakoutPermissions>,
     started_at: Option<Timestamp>,
     ended_at: Option<Timestamp>,
     /// Always false.
@@ -146,6 +153,8 @@ impl MeetingView {
             chat_history: unless_default(meeting.chat_history),
             recording_config: meeting.recording.clone(),
             recording_access: unless_default(meeting.recording_access),
+            webinar: unless_default(meeting.webinar),
+            breakout_permissions: unless_default(meeting.breakout_permissions),
             started_at: meeting.started_at,
             ended_at: meeting.ended_at,
             is_deleted: false,
@@ -359,7 +368,13 @@ pub(crate) fn settings_of(state: &State, meeting: &Meeting) -> MeetingSettings {
         (!features.questions_disabled, FeatureName::Questions),
         (meeting.can_be_recorded(), FeatureName::Recording),
     ];
+    let BreakoutPermissions { share_screen, draw } = meeting.breakout_permissions;
+    let in_breakout_rooms = [share_screen.then_some(PermissionName::ShareScreen), draw.then_some(PermissionName::Draw)];
     MeetingSettings {
+        in_breakout_rooms: in_breakout_rooms.into_iter().flatten().collect(),
+        backstage: state.is_backstage(meeting.id),
+        review_questions: meeting.webinar.review_questions,
+        presenters_answer: meeting.webinar.presenters_answer,
         locked: meeting.locked,
         waiting_room: meeting.waiting_room_enabled || meeting.require_host_approval,
         has_password: meeting.password_hash.is_some(),

@@ -161,6 +161,7 @@ impl JoinRequest {
         let has_started = || {
             let state = app.directory().read_local();
             state.meeting(id).is_some_and(|meeting| meeting.status != MeetingStatus::Scheduled)
+                && !state.is_backstage(id)
         };
         if let Some(reservation) = reservation.filter(|_| !waits && has_started()) {
             reservation.hold_for(joined.grant.participant);

@@ -11,7 +11,9 @@
 
 use axum::http::HeaderMap;
 use plenary_calendar::occurrences::next_start;
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, ParticipantId, Permission, Role, Timestamp};
+use plenary_directory::model::{
+    Meeting, MeetingId, MeetingStatus, ParticipantId, Permission, RegistrationMode, Role, Timestamp,
+};
 use plenary_directory::state::{Standing, State};
 use plenary_protocol::{ConsentName, PermissionName};
 use schemars::JsonSchema;
@@ -59,6 +61,9 @@ pub(crate) struct MeetingPreview {
     needs_account: bool,
     /// The caller can't join without the meeting's password.
     needs_password: bool,
+    /// Present if the caller can't join without registering.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registration: Option<RegistrationNotice>,
     /// The meeting is end-to-end encrypted: the caller needs its key or passphrase, which the server does not have.
     e2ee: bool,
     meeting_name: Option<String>,
@@ -80,6 +85,16 @@ pub(crate) struct MeetingPreview {
     end_time: Option<Timestamp>,
     /// When the meeting or its latest occurrence ended. `null` while it is live.
     last_ended_at: Option<Timestamp>,
+}
+
+/// What a registration page shows.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct RegistrationNotice {
+    /// False once the meeting has ended, has a password, or admits no guests.
+    is_open: bool,
+    needs_approval: bool,
+    /// The meeting's description; empty unless registration is open.
+    description: String,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -132,7 +147,7 @@ pub(super) async fn read(
         (visitor.needs_password, visitor.sees_name) = (false, visitor.sees_time);
     }
 
-    let is_live = matches!(meeting.status, MeetingStatus::Live | MeetingStatus::Paused);
+    let is_live = matches!(meeting.status, MeetingStatus::Live | MeetingStatus::Paused) && !standing.waits_for_live();
     let start_time = if visitor.sees_time { planned_start(meeting, app.services.clock.now()).await? } else { None };
     let end_time = start_time.zip(length_ms(meeting)).map(|(at, length)| Timestamp::from_millis(at.millis() + length));
     let data = MeetingPreview {
@@ -158,6 +173,15 @@ pub(super) async fn read(
         code: app.codes.for_sharing(&state, meeting),
         needs_account: visitor.needs_account,
         needs_password: visitor.needs_password,
+        registration: (visitor.sees_name && standing.needs_registration()).then(|| {
+            let is_open = meeting.is_open_for_registration();
+            let description = if is_open { meeting.description.clone() } else { String::new() };
+            RegistrationNotice {
+                is_open,
+                needs_approval: meeting.webinar.registration == RegistrationMode::Approval,
+                description,
+            }
+        }),
         e2ee: meeting.e2ee,
         meeting_name: visitor.sees_name.then(|| meeting.name.clone()),
         host_name: host_name(&state, meeting).filter(|_| visitor.sees_name),

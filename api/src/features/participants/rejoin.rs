@@ -109,7 +109,7 @@ impl Joiner {
 }
 
 /// The standing of a user, of a guest with a rejoin token, or of a new guest.
-pub(super) fn standing_of_joiner<'s>(
+pub(crate) fn standing_of_joiner<'s>(
     app: &App,
     state: &'s State,
     meeting: &'s Meeting,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use plenary_directory::model::{Features, FileId, MeetingId, Permission, RecordingAccess, RoomId};
+use plenary_directory::model::{BreakoutPermissions, Features, FileId, MeetingId, Permission, RecordingAccess, RoomId};
 use plenary_directory::state::{Command, NewMeeting, PlatformCommand, RoomSettings, State};
 use plenary_input::text;
 use uuid::Uuid;
@@ -89,15 +89,22 @@ impl Opening {
         let (id, room) = (MeetingId::from_uuid(app.codes.unused_id()), RoomId::from_uuid(Uuid::now_v7()));
         let title = text::line(if text::is_blank(title) { "Meeting" } else { title });
         let title: String = title.chars().filter(|letter| !letter.is_control()).take(TITLE_LENGTH).collect();
+        let state = app.directory().read_local();
         let meeting = NewMeeting {
             max_participants: MAX_PARTICIPANTS,
             features: Features { breakout_rooms_enabled: true, ..Features::default() },
             // The platform vouches for the names.
             denied: [Permission::Rename].into(),
             recording_access: RecordingAccess::Play,
+            // Older nodes can't read this setting.
+            breakout_permissions: if state.cluster_version() >= 6 {
+                BreakoutPermissions::ALL
+            } else {
+                BreakoutPermissions::default()
+            },
             ..NewMeeting::new(id, room, key.tenant.clone(), key.user.clone(), title)
         };
-        let meeting = app.directory().read_local().with_meeting_defaults(meeting);
+        let meeting = state.with_meeting_defaults(meeting);
         Self { meeting, settings: RoomSettings::default(), metadata: BTreeMap::new(), documents: Vec::new() }
     }
 

@@ -73,7 +73,8 @@ async fn create_deck(
 ) -> Result<ApiResponse<DocumentDeck>, Problem> {
     let name = body.read(read_name)?.into();
     let (meeting, whiteboard) = (request.id, deck_of(find(&request, &*request.check(MANAGE).await?, id)?));
-    let command = WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator: None, room: None };
+    let command =
+        WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator: None, room: None, planned_for: None };
     let state = match request.write(MANAGE, Command::Whiteboard(command)).await {
         Ok((state, _)) => state,
         Err(problem) => {

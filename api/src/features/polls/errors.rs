@@ -1,7 +1,7 @@
 //! The errors for rejected commands about polls.
 
 use plenary_directory::model::{PollContent, PollKind};
-use plenary_directory::state::{POLLS_MAX, PollRejection};
+use plenary_directory::state::{POLLS_MAX, PollRejection, SERIES_POLLS_MAX};
 
 use crate::http::problem::{Code, Problem};
 
@@ -29,9 +29,16 @@ impl From<PollRejection> for Problem {
             PollRejection::VoteInvalid => {
                 Self::of_field(Code::ValidationFailed, "choices", "invalid", "`choices` don't fit this poll")
             }
-            PollRejection::TooMany => {
-                Self::new(Code::Conflict, format!("a meeting can have at most {POLLS_MAX} polls: delete some of them"))
-            }
+            PollRejection::TooMany => Self::of_limit(
+                "polls_per_date",
+                POLLS_MAX,
+                format!("a date can have at most {POLLS_MAX} polls: delete some of them"),
+            ),
+            PollRejection::TooManyInSeries => Self::of_limit(
+                "polls_per_series",
+                SERIES_POLLS_MAX,
+                format!("a series can have at most {SERIES_POLLS_MAX} polls: delete some, or schedule a new series"),
+            ),
         }
     }
 }

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::errors::{options_fault, vote_fault};
 use super::export::{export, read_export};
-use super::view::{MeetingPolls, PollDetails, poll_info};
+use super::view::{MeetingPolls, PollDetails, past_poll_info, poll_info};
 use crate::auth::Action;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
@@ -40,9 +40,9 @@ pub(crate) fn endpoints() -> [Endpoint; 8] {
     const VOTE: &str = "/api/meeting/{meeting_id}/polls/{poll_id}/vote";
     let (take_part, manage) = (Access::Member(Action::TakePart), Access::Member(Action::ManageActivities));
     [
-        Endpoint::get(POLLS, "List polls", take_part, list)
-            .query(read_list)
-            .description("Hosts and co-hosts also get drafts, and polls of earlier occurrences of the meeting."),
+        Endpoint::get(POLLS, "List polls", take_part, list).query(read_list).description(
+            "Hosts and co-hosts also get drafts. Others get the polls of earlier occurrences only with `from` or `to`.",
+        ),
         Endpoint::post(POLLS, "Create a poll", manage, create).body(read_new).description(
             "The poll opens immediately unless `status` is `draft`. If an option is `correct`, the poll is a \
                 quiz: the correct answer is revealed when it closes.",
@@ -84,10 +84,11 @@ async fn list(
     let state = request.check_read(consistency, ContentKind::Polls.readers()).await?;
     let (revision, viewer) = (state.revision(), request.viewer(&state));
     let write = move || {
+        let info = if time.is_limited() { past_poll_info } else { poll_info };
         let later = state.polls_after(viewer.meeting, page.after().copied());
-        let visible = later.filter(|poll| time.admits(poll.opened_at) && poll_info(&state, poll, &viewer).is_some());
+        let visible = later.filter(|poll| time.admits(poll.opened_at) && info(&state, poll, &viewer).is_some());
         let (ids, next) = page.take_from(visible.map(|poll| poll.id), |id| *id);
-        let polls = ids.into_iter().filter_map(move |id| poll_info(&state, state.poll(viewer.meeting, id)?, &viewer));
+        let polls = ids.into_iter().filter_map(move |id| info(&state, state.poll(viewer.meeting, id)?, &viewer));
         streamed::json_list(|polls| MeetingPolls { polls }, polls).page(next)
     };
     Ok(streamed::json(&request.app, request.id, revision, write).await?)
@@ -212,6 +213,7 @@ fn read_content(fields: &mut Fields<'_>) -> PollPatch {
     fields.about("question", "The question.");
     fields.about("kind", "`single` (default) or `multiple` choice, or a `ranking` of all options.");
     fields.about("options", "2 to 30 different options: strings, or objects with `text` and `correct`.");
+    fields.about("planned_for", "The start of the occurrence for which a draft is prepared; `null` for none.");
     fields.about("anonymous", "Hide who voted for which option, even from hosts.");
     fields.about(
         "results_for",
@@ -237,6 +239,7 @@ fn read_content(fields: &mut Fields<'_>) -> PollPatch {
             fields.choice(name, &RESULTS_FOR)
         }),
         status: None,
+        planned_for: fields.removable("planned_for", |fields| fields.time("planned_for")),
     }
 }
 

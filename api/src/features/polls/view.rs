@@ -79,6 +79,7 @@ pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Opt
             PollStatus::Closed => PollState::Closed,
         },
         opened_at: poll.opened_at.map(|at| at.to_string()),
+        planned_for: poll.content.planned_for.map(|at| at.to_string()),
         earlier: is_earlier_poll(state, poll),
         results: results(state, poll, viewer),
         voted: viewer.participant.is_some_and(|me| state.has_voted(poll, me)),

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::view::Participation;
 use crate::features::attendance::view::ExportedAttendance;
 use crate::features::quality::view::ExportedQuality;
+use crate::features::registrations::view::ExportedRegistration;
 use crate::features::{breakouts, captions, chat, files, polls, questions, recordings, whiteboards};
 use crate::http::personal_data::{Exported, Subject};
 
@@ -70,4 +71,9 @@ exported_content! {
     }
     // A summary is made from many people's captions, and names none of them as its author.
     Summaries {}
+    PlannedGroups { planned_groups: breakouts::personal_data::ExportedGroup = breakouts::personal_data::groups, }
+    Registrations {
+        /// The approved registrations. The others are in `registration_requests`, since they have no participant record.
+        registrations: ExportedRegistration = |who| who.record().and_then(ExportedRegistration::of_record),
+    }
 }

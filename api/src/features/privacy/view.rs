@@ -18,6 +18,7 @@ use crate::features::mail::view::EmailView;
 use crate::features::meetings::view::MeetingView;
 use crate::features::participants::view::ParticipantView;
 use crate::features::profiles::view::ProfileView;
+use crate::features::registrations::view::ExportedRegistration;
 use crate::features::revocation::view::Revocations;
 
 /// The result of erasing a person's data.
@@ -93,6 +94,9 @@ pub(super) struct UserRecords {
     /// The ids that were linked to this one. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     former_users: Vec<UserData>,
+    /// The registrations that wait for approval or were declined. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    registration_requests: Vec<ExportedRegistration>,
     /// Present if nothing is stored under this id or address. The person may have another, which a search of users finds.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_unknown: bool,
@@ -106,7 +110,14 @@ impl UserRecords {
                 || state.keys_of(identity.tenant(), id).next().is_some()
         };
         let is_unknown = !state.has_data_of(identity) && !identity.ids().any(owns_something);
-        Self { current: data(identity.user()), former_users: identity.ids().skip(1).map(data).collect(), is_unknown }
+        let registration_requests =
+            state.registration_requests_of(identity).map(ExportedRegistration::of_request).collect();
+        Self {
+            registration_requests,
+            current: data(identity.user()),
+            former_users: identity.ids().skip(1).map(data).collect(),
+            is_unknown,
+        }
     }
 }
 

@@ -5,13 +5,15 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use plenary_directory::model::{Question, QuestionId, QuestionStatus};
+use plenary_directory::model::{Question, QuestionId, QuestionStatus, Role};
 use plenary_directory::state::{Command, ContentKind, QuestionCommand, QuestionRejection, State, Viewer};
 use plenary_protocol::QuestionInfo;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::view::{MeetingQuestions, QuestionExport, are_questions_enabled, question_info};
+use super::view::{
+    MeetingQuestions, QuestionExport, are_questions_enabled, is_earlier_question, past_question_info, question_info,
+};
 use crate::auth::Action;
 use crate::http::body::JsonObject;
 use crate::http::caller::IdInMeeting;
@@ -42,17 +44,18 @@ pub(crate) fn endpoints() -> [Endpoint; 7] {
     let (take_part, manage) = (Access::Member(Action::TakePart), Access::Member(Action::ManageActivities));
     [
         Endpoint::get(QUESTIONS, "List questions", take_part, list).query(read_list).description(
-            "Ordered by votes, highest first. Hosts and co-hosts also get dismissed questions, and questions \
-                from earlier occurrences of the meeting. If a question gets votes while you page through the list, it \
+            "Ordered by votes, highest first. Hosts and co-hosts also get dismissed and pending questions. Others get \
+                those of earlier occurrences only with `from` or `to`. If a question gets votes while you page through the list, it \
                 can be skipped or repeated.",
         ),
         Endpoint::post(QUESTIONS, "Ask a question", take_part, ask)
             .body(read_question)
             .limited_as(LimitedAction::Message)
             .description("Requires an open session on `/ws`. Nobody can find out who asks an anonymous question."),
-        Endpoint::patch(QUESTION, "Answer or dismiss a question", manage, update).body(read_update).description(
+        Endpoint::patch(QUESTION, "Approve, answer or dismiss a question", take_part, update).body(read_update).description(
             "A written `answer` also sets `status` to `answered`. For a question that was answered live, set \
-                only `status`. Only hosts and co-hosts can see and restore dismissed questions.",
+                only `status`. `open` approves a pending question. This is for hosts and co-hosts; with \
+                `webinar.presenters_answer`, presenters can answer the questions that attendees see.",
         ),
         Endpoint::delete(QUESTION, "Delete a question", take_part, delete)
             .description("Hosts and co-hosts can delete every question, other participants only their own."),
@@ -106,6 +109,7 @@ async fn list(
 /// The sort keys of the questions that the viewer can see, in order, starting after `after`.
 fn sorted(state: &State, viewer: &Viewer, time: TimeRange, after: Option<SortKey>) -> impl Iterator<Item = SortKey> {
     let asked = state.questions(viewer.meeting).filter(|one| time.contains(one.asked_at));
+    let asked = asked.filter(|one| time.is_limited() || viewer.is_host || !is_earlier_question(state, one));
     let all = asked.map(|one| SortKey(Reverse(state.question_votes(one.id)), one.id));
     let mut later: Vec<SortKey> = all.filter(|key| after.is_none_or(|after| *key > after)).collect();
     later.sort_unstable();
@@ -113,7 +117,7 @@ fn sorted(state: &State, viewer: &Viewer, time: TimeRange, after: Option<SortKey
 }
 
 fn info_at(state: &State, viewer: &Viewer, SortKey(_, id): SortKey) -> Option<QuestionInfo> {
-    question_info(state, state.question(viewer.meeting, id)?, viewer)
+    past_question_info(state, state.question(viewer.meeting, id)?, viewer)
 }
 
 async fn ask(request: ParticipantRequest, body: JsonObject) -> Result<Created<QuestionResponse>, Problem> {
@@ -133,8 +137,14 @@ async fn update(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<QuestionResponse, Problem> {
+    let local = request.check(Action::TakePart).await?;
+    let is_panellist = is_panellist(&request, &local);
+    if !is_panellist {
+        request.check(Action::ManageActivities).await?;
+    }
     let (status, answer) = body.read_update(read_update)?;
-    let state = check_manager(&request, id).await?;
+    let state =
+        if is_panellist { check_answer(&request, id, status).await? } else { check_manager(&request, id).await? };
     let question = id.ok_or(QuestionRejection::NotFound)?;
     let by = request.participant(&state).map(|me| me.id);
     let answer = answer.map(Into::into);
@@ -192,6 +202,32 @@ async fn set_vote(
     // Propose without an author, as for poll votes, to keep the voter's identity out of the log.
     let written = request.app.directory().propose(Some(meeting), command).await?;
     Ok(respond(&request, written.revision, question))
+}
+
+/// Whether the caller is in the call as a presenter who may answer.
+fn is_panellist(request: &ParticipantRequest, state: &State) -> bool {
+    state.meeting(request.id).is_some_and(|meeting| meeting.webinar.presenters_answer)
+        && request.participant(state).is_some_and(|me| me.role == Role::Presenter && me.session.is_some())
+}
+
+/// Checks that a panellist's change is an answer, which neither publishes nor hides a question.
+async fn check_answer(
+    request: &ParticipantRequest,
+    id: Option<QuestionId>,
+    status: Option<QuestionStatus>,
+) -> Result<Arc<State>, Problem> {
+    let state = request.app.directory().read_linearizable().await?;
+    let question = id.and_then(|id| state.question(request.id, id));
+    let is_public = |one: &&Question| matches!(one.status, QuestionStatus::Open | QuestionStatus::Answered);
+    let viewer = request.viewer(&state);
+    question
+        .filter(is_public)
+        .and_then(|one| question_info(&state, one, &viewer))
+        .ok_or(QuestionRejection::NotFound)?;
+    if status == Some(QuestionStatus::Dismissed) {
+        request.check_in(&state, Action::ManageActivities)?;
+    }
+    Ok(state)
 }
 
 /// Checks that the caller may change and delete another person's question.
@@ -287,7 +323,7 @@ fn read_question(fields: &mut Fields<'_>) -> Option<(String, bool)> {
 /// Reads the new status and the new answer. An empty answer removes the existing one.
 fn read_update(fields: &mut Fields<'_>) -> Option<(Option<QuestionStatus>, Option<String>)> {
     fields.about("answer", "The written answer; `null` removes it.");
-    fields.about("status", "`answered` (in writing or live), `dismissed`, or `open` again.");
+    fields.about("status", "`answered` (in writing or live), `dismissed`, or `open`, which approves or restores it.");
     let answer = fields.removable("answer", |fields| fields.paragraphs("answer", 0..=2000));
     let answer = answer.map(|answer| answer.filter(|text| !text::is_blank(text)).unwrap_or_default());
     let is_answer = answer.as_ref().is_some_and(|answer| !answer.is_empty());

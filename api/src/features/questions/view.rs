@@ -28,7 +28,9 @@ pub(crate) fn latest_questions(state: &State, viewer: &Viewer) -> QuestionList {
     let mut latest: Vec<&Question> =
         state.questions(viewer.meeting).filter(|question| !is_earlier_question(state, question)).collect();
     let votes = |id| Reverse(state.question_votes(id));
-    latest.sort_by_cached_key(|one| (one.status != QuestionStatus::Open, votes(one.id), one.id));
+    latest.sort_by_cached_key(|one| {
+        (!matches!(one.status, QuestionStatus::Open | QuestionStatus::Pending), votes(one.id), one.id)
+    });
     let (mut questions, is_cut) = fitting(latest.into_iter().filter_map(|one| question_info(state, one, viewer)));
     questions.sort_by(|one, other| one.id.cmp(&other.id));
     let has_earlier = viewer.is_host
@@ -43,7 +45,7 @@ pub(crate) fn are_questions_enabled(state: &State, meeting: MeetingId) -> bool {
     state.meeting(meeting).is_some_and(|record| !record.features.questions_disabled)
 }
 
-fn is_earlier_question(state: &State, question: &Question) -> bool {
+pub(super) fn is_earlier_question(state: &State, question: &Question) -> bool {
     !state.is_of_latest_occurrence(question.meeting, question.occurrence)
 }
 
@@ -74,6 +76,7 @@ pub(crate) fn past_question_info(state: &State, question: &Question, viewer: &Vi
             QuestionStatus::Open => QuestionState::Open,
             QuestionStatus::Answered => QuestionState::Answered,
             QuestionStatus::Dismissed => QuestionState::Dismissed,
+            QuestionStatus::Pending => QuestionState::Pending,
         },
         answer: Some(question.answer.clone()).filter(|answer| sees_answer && !answer.is_empty()),
         answered_by: question.answered_by.filter(|_| sees_answer).and_then(name),

@@ -64,8 +64,9 @@ impl From<RecordingRejection> for Problem {
                 Code::NotFound,
                 "the transcript has no line with this id: take the `id` from GET …/recordings/:recording_id/transcript",
             ),
-            RecordingRejection::TooMany => Self::new(
-                Code::Conflict,
+            RecordingRejection::TooMany => Self::of_limit(
+                "recordings",
+                RECORDINGS_MAX,
                 format!("a meeting can have at most {RECORDINGS_MAX} recordings: delete some of them"),
             ),
         }

@@ -1,9 +1,9 @@
-//! The field `co_hosts` of a meeting. Roles are stored with the participants, so the field becomes role changes and
-//! invitations.
+//! The fields `co_hosts` and `presenters` of a meeting. Roles are stored with the participants, so a field becomes role
+//! changes and invitations.
 
 use std::sync::Arc;
 
-use plenary_directory::model::{Meeting, MeetingId, ParticipantId, Role, UserId};
+use plenary_directory::model::{Meeting, MeetingId, Participant, ParticipantId, Role, UserId};
 use plenary_directory::state::{Command, Invitee, State};
 use uuid::Uuid;
 
@@ -15,7 +15,7 @@ use crate::http::caller::Requester;
 use crate::http::fields::Fields;
 use crate::http::problem::Problem;
 
-/// The maximum number of co-hosts in one request. They are invited by one log entry.
+/// The maximum number of people in one field. They are invited by one log entry.
 const MAX_CO_HOSTS: usize = 50;
 
 /// Reads user ids and email addresses.
@@ -28,13 +28,13 @@ pub(crate) fn read(fields: &mut Fields<'_>, name: &str) -> Option<Vec<String>> {
     Some(named)
 }
 
-/// Whether naming these co-hosts would change anybody's role.
-pub(crate) fn would_change(state: &State, meeting: &Meeting, named: &[String]) -> bool {
-    let (promoted, invited) = missing(state, meeting, named);
-    !(promoted.is_empty() && invited.is_empty() && surplus(state, meeting, named).is_empty())
+/// Whether naming these people for a role would change anybody's.
+pub(crate) fn would_change(state: &State, meeting: &Meeting, named: &[String], role: Role) -> bool {
+    let (promoted, invited) = missing(state, meeting, named, role);
+    !(promoted.is_empty() && invited.is_empty() && surplus(state, meeting, named, role).is_empty())
 }
 
-/// Makes the co-hosts who are not named attendees. Call this before the invitation list changes, because co-hosts
+/// Makes those with the role who are not named attendees. Call this before the invitation list changes, because co-hosts
 /// can't be dropped from it.
 pub(crate) async fn demote_others(
     app: &App,
@@ -42,22 +42,25 @@ pub(crate) async fn demote_others(
     state: &State,
     meeting: &Meeting,
     named: &[String],
+    role: Role,
 ) -> Result<(), Problem> {
-    for participant in surplus(state, meeting, named) {
+    for participant in surplus(state, meeting, named, role) {
         set_role(app, requester, meeting.id, participant, Role::Attendee).await?;
     }
     Ok(())
 }
 
-/// Makes the named people co-hosts, and invites those who are new. Returns the state after the change.
+/// Gives the named people the role, and invites those who are new. Returns the state after the change.
 pub(crate) async fn appoint(
     app: &App,
     requester: &Requester,
     state: Arc<State>,
     id: MeetingId,
     named: &[String],
+    role: Role,
 ) -> Result<Arc<State>, Problem> {
-    let (promoted, mut people) = state.meeting(id).map(|meeting| missing(&state, meeting, named)).unwrap_or_default();
+    let (promoted, mut people) =
+        state.meeting(id).map(|meeting| missing(&state, meeting, named, role)).unwrap_or_default();
     if promoted.is_empty() && people.is_empty() {
         return Ok(state);
     }
@@ -67,11 +70,13 @@ pub(crate) async fn appoint(
         }
     }
     for participant in promoted {
-        set_role(app, requester, id, participant, Role::CoHost).await?;
+        set_role(app, requester, id, participant, role).await?;
     }
     if !people.is_empty() {
         let command = Command::AddParticipants { meeting: id, people: people.into(), notify: false };
-        let written = app.propose(requester.audit_context_of_part(1), Some(id), command).await;
+        let written = app
+            .propose(requester.audit_context_of_part(if role == Role::CoHost { 1 } else { 2 }), Some(id), command)
+            .await;
         written.map_err(|error| Problem::from(error).with_meeting_limit())?;
     }
     Ok(app.directory().read_local())
@@ -85,32 +90,38 @@ async fn set_role(
     role: Role,
 ) -> Result<(), Problem> {
     // The participant's id numbers the part, since a repeated request may have fewer roles left to change.
-    let context = requester.audit_context_of_part(participant.uuid().as_u128());
+    let context = requester.audit_context_of_part(participant.uuid().as_u128() ^ u128::from(role == Role::Presenter));
     app.propose(context, Some(meeting), Command::SetRole { meeting, participant, role }).await?;
     Ok(())
 }
 
-/// The co-hosts who are not named. A guest can't be named, and so keeps their role.
-fn surplus(state: &State, meeting: &Meeting, named: &[String]) -> Vec<ParticipantId> {
+/// Those with the role who are not named. A guest can't be named, and so keeps it. So does a presenter who is not
+/// invited, since `GET …/invitees` does not list them.
+fn surplus(state: &State, meeting: &Meeting, named: &[String], role: Role) -> Vec<ParticipantId> {
     let kept: Vec<_> = named.iter().filter_map(|name| Some(record_named(state, meeting, name)?.id)).collect();
-    let co_hosts = moderators(state, meeting).filter(|one| one.assigned_role() == Role::CoHost);
-    let others = co_hosts.filter(|one| name_of(one).is_some_and(|name| !is_organizer(state, meeting, name)));
+    let holders: Vec<&Participant> = if role.can_moderate() {
+        moderators(state, meeting).collect()
+    } else {
+        meeting.invited.iter().filter_map(|name| record_named(state, meeting, name)).collect()
+    };
+    let holders = holders.into_iter().filter(|one| one.assigned_role() == role);
+    let others = holders.filter(|one| name_of(one).is_some_and(|name| !is_organizer(state, meeting, name)));
     others.map(|one| one.id).filter(|id| !kept.contains(id)).collect()
 }
 
-/// The named people who can't moderate yet: those with a participant record, and those without. Hosts stay hosts.
-fn missing(state: &State, meeting: &Meeting, named: &[String]) -> (Vec<ParticipantId>, Vec<Invitee>) {
+/// The named people with a lower role: those with a participant record, and those without.
+fn missing(state: &State, meeting: &Meeting, named: &[String], role: Role) -> (Vec<ParticipantId>, Vec<Invitee>) {
     let (mut promoted, mut invited) = (Vec::new(), Vec::new());
     for name in named.iter().filter(|name| !is_organizer(state, meeting, name)) {
         match record_named(state, meeting, name) {
-            Some(record) => promoted.extend((!record.assigned_role().can_moderate()).then_some(record.id)),
-            None => invited.push(co_host(state, meeting, name)),
+            Some(record) => promoted.extend((record.assigned_role() > role).then_some(record.id)),
+            None => invited.push(invitee(state, meeting, name, role)),
         }
     }
     (promoted, invited)
 }
 
-fn co_host(state: &State, meeting: &Meeting, name: &str) -> Invitee {
+fn invitee(state: &State, meeting: &Meeting, name: &str, role: Role) -> Invitee {
     let person = person_named(state, &meeting.tenant, name);
     let (user, email) = match Named::resolve(state, &meeting.tenant, name) {
         Some(Named::User(user)) => (Some(user), None),
@@ -123,6 +134,6 @@ fn co_host(state: &State, meeting: &Meeting, name: &str) -> Invitee {
         user,
         email,
         name: person.map(|person| person.name.chars().take(MAX_NAME_LENGTH).collect()).unwrap_or_default(),
-        role: Role::CoHost,
+        role,
     }
 }

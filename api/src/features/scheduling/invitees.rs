@@ -65,5 +65,5 @@ pub(super) fn view(state: &State, meeting: &Meeting, id: &str, reader: &User) ->
     let email = known.or_else(|| id.contains('@').then(|| id.to_owned()));
     let default_role = if id == meeting.creator.as_str() { Role::Host } else { Role::Attendee };
     let role = record.map_or(default_role, Participant::assigned_role);
-    InviteeView { id: id.to_owned(), name, email, role: role.into() }
+    InviteeView { id: id.to_owned(), name, email, role: role.into(), participant_id: seen.map(|record| record.id) }
 }

@@ -1,5 +1,6 @@
 //! The JSON representation of invitees and of pasted addresses.
 
+use plenary_directory::model::ParticipantId;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -24,6 +25,9 @@ pub(crate) struct InviteeView {
     pub(super) name: String,
     pub(super) email: Option<String>,
     pub(super) role: RoleName,
+    /// Absent while they have no participant record.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) participant_id: Option<ParticipantId>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]

@@ -26,8 +26,9 @@ impl From<StreamRejection> for Problem {
                      operator to raise `streaming.tenant_streams`"
                 ),
             ),
-            StreamRejection::TooManyTargets => Self::new(
-                Code::Conflict,
+            StreamRejection::TooManyTargets => Self::of_limit(
+                "stream_targets",
+                STREAM_TARGETS_MAX,
                 format!("a stream can have at most {STREAM_TARGETS_MAX} targets: remove one first"),
             ),
             StreamRejection::TargetNotFound => Self::new(

@@ -10,8 +10,9 @@ impl From<WebhookRejection> for Problem {
             WebhookRejection::NotFound => {
                 Self::new(Code::NotFound, "there is no webhook with this id: take the `id` from GET /api/webhooks")
             }
-            WebhookRejection::TooMany => Self::new(
-                Code::Conflict,
+            WebhookRejection::TooMany => Self::of_limit(
+                "webhooks",
+                WEBHOOKS_MAX,
                 format!("your organisation can have at most {WEBHOOKS_MAX} webhooks: delete some of them"),
             ),
             WebhookRejection::Disabled => Self::new(

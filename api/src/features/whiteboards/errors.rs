@@ -1,6 +1,6 @@
 //! The errors for rejected commands about whiteboards.
 
-use plenary_directory::state::{WHITEBOARDS_MAX, WhiteboardRejection};
+use plenary_directory::state::{SERIES_WHITEBOARDS_MAX, WHITEBOARDS_MAX, WhiteboardRejection};
 use plenary_protocol::ErrorCode;
 
 use crate::http::problem::{Code, Problem};
@@ -17,9 +17,19 @@ impl From<WhiteboardRejection> for Problem {
                 Self::new(Code::AccessDenied, "the `features` of this meeting do not allow whiteboards")
                     .in_signalling(ErrorCode::AccessDenied)
             }
-            WhiteboardRejection::TooMany => Self::new(
-                Code::Conflict,
-                format!("a meeting can have at most {WHITEBOARDS_MAX} whiteboards: delete some of them"),
+            WhiteboardRejection::TooMany => Self::of_limit(
+                "whiteboards_per_date",
+                WHITEBOARDS_MAX,
+                format!(
+                    "a room can have at most {WHITEBOARDS_MAX} whiteboards and decks for one date: delete some of them"
+                ),
+            ),
+            WhiteboardRejection::TooManyInSeries => Self::of_limit(
+                "whiteboards_per_series",
+                SERIES_WHITEBOARDS_MAX,
+                format!(
+                    "a series can have at most {SERIES_WHITEBOARDS_MAX} whiteboards and decks: delete some, or schedule a new series"
+                ),
             ),
             WhiteboardRejection::ScreenNotShared => {
                 Self::new(Code::Conflict, "`annotates` must be a participant who is sharing a screen in your room")

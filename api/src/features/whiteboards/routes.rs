@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{ParticipantId, SLIDES_MAX, SlideSize, Whiteboard, WhiteboardId};
+use plenary_directory::model::{ParticipantId, SLIDES_MAX, SlideSize, Timestamp, Whiteboard, WhiteboardId};
 use plenary_directory::state::{Command, ContentKind, State, Viewer, WhiteboardCommand, WhiteboardRejection};
 use uuid::Uuid;
 
@@ -44,6 +44,7 @@ struct NewWhiteboard {
     /// The participant whose shared screen it annotates.
     annotates: Option<ParticipantId>,
     has_slides: bool,
+    planned_for: Option<Timestamp>,
 }
 
 pub(crate) fn endpoints() -> [Endpoint; 6] {
@@ -54,7 +55,8 @@ pub(crate) fn endpoints() -> [Endpoint; 6] {
     [
         Endpoint::get(WHITEBOARDS, "List whiteboards", take_part, list).query(TimeRange::read).description(
             "With `from` and `to`, lists the whiteboards that existed by `to` and were created or changed since the \
-                occurrence before `from`.",
+                occurrence before `from`, and the slides that were shown then. Slides with `planned_for` count only \
+                when they were shown.",
         ),
         Endpoint::post(WHITEBOARDS, "Create a whiteboard", take_part, create).body(read_new).description(
             "Everyone who may draw can create whiteboards. To draw, use the `open_whiteboard` and `draw` \
@@ -92,7 +94,15 @@ async fn list(
     let viewer = request.viewer(&state);
     let is_visible = |one: &&Whiteboard| viewer.sees(&state, *one);
     let is_in_time = |one: &&Whiteboard| {
-        time.overlaps(one.created_at, None) && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
+        let was_shown = one.slides.as_ref().is_some_and(|slides| {
+            let latest = if one.is_shown { Some(state.now()) } else { one.hidden_at };
+            slides.earlier.values().copied().chain(latest.filter(|_| slides.page > 0)).any(|at| time.contains(at))
+        });
+        let was_used = || {
+            time.overlaps(one.created_at, None)
+                && time.from.is_none_or(|from| state.is_whiteboard_used_since(one, from))
+        };
+        !time.is_limited() || was_shown || one.planned_for.is_none() && was_used()
     };
     let listed = state.whiteboards(request.id).filter(is_visible).filter(is_in_time);
     let whiteboards = listed.map(|one| whiteboard_info(&state, one, viewer.participant, viewer.is_host)).collect();
@@ -113,7 +123,7 @@ async fn create(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<Option<WhiteboardView>>>, Problem> {
-    let NewWhiteboard { name, is_shown, annotates, has_slides } = body.read(read_new)?;
+    let NewWhiteboard { name, is_shown, annotates, has_slides, planned_for } = body.read(read_new)?;
     let state = request.check(Action::TakePart).await?;
     let me = request.participant(&state);
     // Require a participant record, except from hosts, who can prepare whiteboards without ever having joined.
@@ -124,7 +134,7 @@ async fn create(
     let name = if annotates.is_some() { "" } else { name.as_deref().unwrap_or(DEFAULT_NAME) };
     let (name, creator, room) = (name.into(), me.map(|me| me.id), me.and_then(|me| me.room));
     let command = if has_slides {
-        WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator, room }
+        WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator, room, planned_for }
     } else {
         WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room }
     };
@@ -281,7 +291,9 @@ fn read_new(fields: &mut Fields<'_>) -> Option<NewWhiteboard> {
     fields.about("shown", "Show the whiteboard to everyone in the caller's room, replacing any other.");
     fields.about("annotates", "The `id` of the participant whose shared screen is annotated.");
     fields.about("slides", "Create a whiteboard for slides. Attendees don't see it until it is shown.");
+    fields.about("planned_for", "For `slides`: the start of the occurrence for which they are prepared.");
     let new = NewWhiteboard {
+        planned_for: fields.time("planned_for"),
         name: fields.text("name", 1..=MAX_NAME),
         is_shown: fields.boolean("shown").unwrap_or(false),
         annotates: fields.id("annotates", "participant"),

@@ -8,6 +8,7 @@ pub(crate) mod cache;
 pub(crate) mod routes;
 mod upload;
 
+use aws_lc_rs::digest::{SHA256, digest};
 use axum::body::Bytes;
 use futures_util::TryStreamExt;
 use plenary_directory::model::{
@@ -57,8 +58,21 @@ impl<'s> Page<'s> {
         number: u16,
         size: SlideSize,
     ) -> Option<Self> {
-        let is_readable = state.is_page_visible_to(deck, number, viewer.participant, viewer.is_host);
+        let is_readable = viewer.sees_page(state, deck, number);
         Self::find(state, deck, number, size).filter(|_| is_readable)
+    }
+
+    /// The page after the current one, or the current one for a client that has not heard of the latest turn.
+    pub(super) fn upcoming(state: &'s State, deck: &'s Whiteboard, number: u16) -> Option<Self> {
+        let current = Self::current(state, deck)?.number;
+        Self::find(state, deck, number, SlideSize::Small).filter(|_| (current..=current + 1).contains(&number))
+    }
+
+    /// The key of the sealed image. The object's random id keeps anyone from deriving it from a guess of the image.
+    pub(super) fn key(self) -> [u8; 32] {
+        let image = self.content();
+        let hash = digest(&SHA256, &[&image.object.id.uuid().as_bytes()[..], &image.sha256].concat());
+        hash.as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
 
     pub(super) fn content(self) -> FileContent {

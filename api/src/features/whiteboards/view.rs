@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::slides::Page;
+use crate::features::files::names::hex;
 
 /// Whether a connected participant may see a whiteboard.
 pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: ParticipantId) -> bool {
@@ -16,7 +17,10 @@ pub(crate) fn is_visible_in_call(state: &State, whiteboard: &Whiteboard, me: Par
 /// The whiteboards that a participant may see. The list is empty if whiteboards are disabled in the meeting.
 pub(crate) fn whiteboards_of(state: &State, meeting: MeetingId, me: ParticipantId) -> Vec<WhiteboardInfo> {
     let is_enabled = state.meeting(meeting).is_some_and(|record| record.features.whiteboard_enabled);
-    let is_visible = |one: &&Whiteboard| is_enabled && is_visible_in_call(state, one, me);
+    // A term's worksheets would make the list long, and each page turn sends it.
+    let started_at = state.meeting(meeting).and_then(|record| record.started_at);
+    let is_past = |one: &Whiteboard| one.source().is_some() && !one.is_shown && Some(one.created_at) < started_at;
+    let is_visible = |one: &&Whiteboard| is_enabled && !is_past(one) && is_visible_in_call(state, one, me);
     state.whiteboards(meeting).filter(is_visible).map(|one| whiteboard_info(state, one, Some(me), false)).collect()
 }
 
@@ -28,7 +32,9 @@ pub(crate) fn whiteboard_info(
     is_host: bool,
 ) -> WhiteboardInfo {
     let is_visible = |page: &Page<'_>| state.is_page_visible_to(whiteboard, page.number, reader, is_host);
+    let current = Page::current(state, whiteboard).filter(is_visible);
     WhiteboardInfo {
+        planned_for: whiteboard.planned_for.map(|at| at.to_string()),
         id: whiteboard.id.to_string(),
         name: whiteboard.name.clone(),
         created_by: whiteboard.creator.map(|creator| creator.to_string()),
@@ -39,7 +45,9 @@ pub(crate) fn whiteboard_info(
         slides: whiteboard.slides.as_ref().map(|slides| SlidesInfo {
             pages: slides.pages,
             ready: slides.ready,
-            current: Page::current(state, whiteboard).filter(is_visible).map(Page::info),
+            current: current.map(Page::info),
+            key: current.map(|page| hex(&page.key())),
+            worksheet: slides.source.is_some(),
             presenter: slides.presenter.map(|presenter| presenter.to_string()),
         }),
     }

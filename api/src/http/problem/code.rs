@@ -91,6 +91,10 @@ codes! {
     MethodNotAllowed = METHOD_NOT_ALLOWED, "METHOD_NOT_ALLOWED", "The method is not allowed";
     /// The meeting has not started.
     MeetingNotLive = CONFLICT, "MEETING_NOT_LIVE", "The meeting is not live";
+    /// The meeting admits only those who are invited, or whose registration is approved.
+    RegistrationRequired = FORBIDDEN, "REGISTRATION_REQUIRED", "A registration is required";
+    /// The meeting takes no registrations.
+    RegistrationClosed = CONFLICT, "REGISTRATION_CLOSED", "Registration is closed";
     /// The meeting must be ended first.
     MeetingLive = CONFLICT, "MEETING_LIVE", "The meeting is live";
     /// The meeting has reached its `max_participants` limit.

@@ -18,6 +18,11 @@ impl From<Rejection> for Problem {
             Rejection::MeetingNotFound => Self::meeting_not_found().in_signalling(ErrorCode::MeetingNotFound),
             Rejection::MeetingEnded => Self::new(Code::MeetingEnded, "the meeting has ended: create a new one")
                 .in_signalling(ErrorCode::MeetingEnded),
+            Rejection::Backstage => Self::new(
+                Code::MeetingNotLive,
+                "the meeting is backstage, where nothing is recorded or streamed: go live with POST /api/meeting/:id/go-live",
+            )
+            .in_signalling(ErrorCode::MeetingNotLive),
             Rejection::MeetingNotLive => Self::new(
                 Code::MeetingNotLive,
                 "the meeting has not started: wait for a host to start it (POST /api/meeting/:id/start)",

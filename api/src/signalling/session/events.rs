@@ -149,7 +149,11 @@ impl Session {
     }
 
     pub(super) fn push_large_roster(&mut self) {
-        if let Some(push) = self.roster.as_mut().and_then(|roster| roster.push(self.roster_limit, self.revision)) {
+        if let Some(push) = self
+            .roster
+            .as_mut()
+            .and_then(|roster| roster.push(self.roster_limit, self.roster_search.as_deref(), self.revision))
+        {
             self.push_shared(push);
         }
     }

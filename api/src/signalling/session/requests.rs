@@ -1,5 +1,6 @@
 //! Handles the requests of a client.
 
+use plenary_directory::model::folded;
 use plenary_directory::model::{MeetingId, ParticipantId, Savings, SessionId};
 use plenary_directory::state::Command;
 use plenary_protocol::{
@@ -8,6 +9,7 @@ use plenary_protocol::{
 
 use super::{Awaits, MAX_QUEUED_REQUESTS, Output, Phase, Preparation, RestRequest, Session, WhiteboardRequest};
 use crate::features::participants::attribute_rules;
+use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::input::emoji;
 use crate::ports::media::{MediaCommand, source};
 use crate::signalling::frame::{check_interest, reply_to_viewer};
@@ -96,7 +98,10 @@ impl Session {
                 Ok(()) => self.media(id, MediaCommand::Interest(interest)),
                 Err(fault) => self.reply_now(id, Reply::Error(fault)),
             },
-            Request::LimitRoster { limit } => {
+            Request::LimitRoster { limit, search } => {
+                // No name is longer.
+                let search = search.map(|text| text.trim().chars().take(MAX_NAME_LENGTH).collect::<String>());
+                self.roster_search = search.map(|text| folded(&text));
                 self.roster_limit = limit;
                 self.outputs.push_back(Output::RosterLimited);
                 self.push_large_roster();

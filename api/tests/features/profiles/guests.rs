@@ -31,7 +31,11 @@ async fn a_guest_who_hosts_learns_nothing_from_the_user_directory() {
         };
         let added = ask("POST", "participants", &token, json!({"participants": ["ada"]})).await;
         assert_eq!(added["added_participants"][0]["name"] == "ada", reads_directory, "{added}");
-        for step in ["start", "end", "start"] {
+        ask("POST", "start", &token, json!({})).await;
+        // Without an attendee it would be a preparation, from which nobody is absent.
+        let bob = ask("POST", "join", &world.token("bob"), json!({})).await;
+        world.connect(&id, bob["participant_id"].as_str().unwrap()).await;
+        for step in ["end", "start"] {
             ask("POST", step, &token, json!({})).await;
         }
         let joined = ask("POST", "join", &token, json!({})).await;

@@ -51,6 +51,10 @@ impl State {
         let result = self.check_quotas(&proposal.command).and_then(|()| self.execute_for_author(proposal));
         if result.is_ok() {
             self.note_use(&proposal.command);
+            // Many commands can take a role away.
+            if let Some(meeting) = proposal.command.meeting() {
+                self.clear_backstage(meeting);
+            }
         }
         let applied = result.unwrap_or_else(Applied::Rejected);
         if let (Some(author), false) = (&proposal.author, matches!(applied, Applied::Rejected(_))) {

@@ -524,6 +524,7 @@ pub enum Command {
     Recording(RecordingCommand),
     Consent(ConsentCommand),
     /// Shares a recording, or withdraws its share.
+    Registration(super::RegistrationCommand),
     Share(super::ShareCommand),
     Summary(super::SummaryCommand),
     Stream(super::StreamCommand),
@@ -554,7 +555,7 @@ macro_rules! feature_commands {
 feature_commands! {
     Account, Agenda, Archive, Audit, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover,
     Integration, Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording,
-    Schedule, Share, Stream, Summary, Webhook, Whiteboard,
+    Registration, Schedule, Share, Stream, Summary, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -650,6 +651,7 @@ enum_layout!(Command {
     461 since 5: Integration(command),
     530 since 6: Job(command),
     550 since 6: Summary(command),
+    551 since 6: Registration(command),
     520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

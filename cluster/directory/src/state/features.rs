@@ -35,6 +35,7 @@ pub(crate) mod questions;
 pub(crate) mod quotas;
 pub(crate) mod reactions;
 pub(crate) mod recordings;
+pub(crate) mod registrations;
 pub(crate) mod stays;
 pub(crate) mod streams;
 pub(crate) mod webhooks;
@@ -59,6 +60,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     handover::HOOKS,
     platforms::HOOKS,
     accounts::maker_rights::HOOKS,
+    registrations::content::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].
@@ -76,6 +78,7 @@ pub enum FeatureRejection {
     Poll(#[from] polls::rejection::PollRejection),
     Question(#[from] questions::rejection::QuestionRejection),
     Recording(#[from] recordings::rejection::RecordingRejection),
+    Registration(#[from] registrations::rejection::RegistrationRejection),
     Stream(#[from] streams::rejection::StreamRejection),
     Webhook(#[from] webhooks::rejection::WebhookRejection),
     Whiteboard(#[from] whiteboards::rejection::WhiteboardRejection),
@@ -93,6 +96,7 @@ enum_layout!(FeatureRejection {} nested {
     Poll(polls::rejection::PollRejection),
     Question(questions::rejection::QuestionRejection),
     Recording(recordings::rejection::RecordingRejection),
+    Registration(registrations::rejection::RegistrationRejection),
     Stream(streams::rejection::StreamRejection),
     Webhook(webhooks::rejection::WebhookRejection),
     Whiteboard(whiteboards::rejection::WhiteboardRejection),

@@ -209,7 +209,7 @@ impl Index {
         }
         if let Some(Mail { status: MailStatus::Waiting { until }, kind, .. }) = new {
             self.mails.insert((*until, id));
-            if let MailKind::Reminder { .. } | MailKind::PasswordReset { .. } = kind {
+            if let MailKind::Reminder { .. } | MailKind::PasswordReset { .. } | MailKind::Confirmation { .. } = kind {
                 self.reminders.insert((*until, id));
             }
         }

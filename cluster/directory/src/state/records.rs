@@ -1,6 +1,7 @@
 //! The records that all features share: meetings, participants and nodes. This is the lowest layer, which calls no
 //! feature. The commands that change these records are in the features `meetings`, `participants` and `nodes`.
 
+pub(crate) mod backstage;
 pub(crate) mod meetings;
 mod nodes;
 pub(crate) mod participants;

@@ -17,6 +17,9 @@ pub enum Rejection {
     /// The meeting has not started.
     #[error("meeting is not live")]
     MeetingNotLive,
+    /// The meeting has started, but has not gone live yet.
+    #[error("meeting is backstage")]
+    Backstage,
     /// The command requires a meeting that is not live.
     #[error("meeting is live")]
     MeetingLive,
@@ -156,6 +159,7 @@ enum_layout!(Rejection {
     1: AlreadyExists,
     2: MeetingEnded,
     3: MeetingNotLive,
+    560 since 6: Backstage,
     4: MeetingLive,
     5: MeetingFull,
     6: ParticipantNotFound,

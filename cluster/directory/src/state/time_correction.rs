@@ -34,6 +34,7 @@ impl State {
         self.correct_files(to);
         self.correct_waiting_room_messages(to);
         self.correct_breakouts(to);
+        self.correct_backstages(to);
         self.correct_recordings(to);
         self.correct_consents(to);
         self.correct_captions(to);

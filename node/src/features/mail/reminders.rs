@@ -60,7 +60,9 @@ impl Reminders {
         if let Some((_, Some(start))) = self.known.remove(&id) {
             self.starts.remove(&(start, id));
         }
-        if let Some(meeting) = meeting.filter(|meeting| meeting.status == MeetingStatus::Scheduled) {
+        if let Some(meeting) = meeting.filter(|meeting| {
+            meeting.status == MeetingStatus::Scheduled || meeting.is_preparation && meeting.webinar.backstage
+        }) {
             let start = next_start(meeting, now);
             self.known.insert(id, (meeting.revision, start));
             self.starts.extend(start.map(|start| (start, id)));

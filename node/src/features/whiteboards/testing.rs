@@ -20,7 +20,8 @@ pub(crate) async fn add_deck(
     presenters: &[ParticipantId],
 ) {
     let (name, role) = ("Colours".into(), Role::Presenter);
-    let create = WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator: None, room: None };
+    let create =
+        WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator: None, room: None, planned_for: None };
     let mut commands = vec![Command::Whiteboard(create)];
     for (page, [red, green, blue]) in [(1, [255, 0, 0]), (2, [0, 255, 0]), (3, [0, 0, 255])] {
         let mut pixmap = Pixmap::new(160, 90).expect("a size");

@@ -180,7 +180,7 @@ async fn join(options: Options) -> Result<Participant, JoinError> {
     loop {
         match Participant::join(options.clone()).await {
             Ok(participant) => {
-                participant.request(Request::LimitRoster { limit: Some(100) }).await;
+                participant.request(Request::LimitRoster { limit: Some(100), search: None }).await;
                 return Ok(participant);
             }
             Err(JoinError::Rest(RestError::Refused { code, .. })) if code == "NODE_FULL" || code == "NO_QUORUM" => {}

@@ -74,6 +74,7 @@ pub(super) async fn check_join_in(
     let is_known = request.is_vouched_for || is_back(&standing, request.rejoin.as_ref());
     if !is_known {
         check_credentials(&standing, user)?;
+        standing.check_registration()?;
     }
     let skips_password = is_known || !standing.needs_password();
     // The password comes first, so that those without it learn nothing else.

@@ -81,6 +81,11 @@ impl MeetingAccess {
             role: grant.role.into(),
             status: match meeting.status {
                 _ if record.is_some_and(|record| record.status == ParticipantStatus::Waiting) => JoinStatus::Waiting,
+                _ if grant.standing(state, meeting).waits_for_live()
+                    || grant.audience && state.is_backstage(meeting.id) =>
+                {
+                    JoinStatus::Waiting
+                }
                 MeetingStatus::Scheduled => JoinStatus::Waiting,
                 MeetingStatus::Live => JoinStatus::Live,
                 MeetingStatus::Paused => JoinStatus::Paused,

@@ -3,6 +3,9 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use aws_lc_rs::digest::{SHA256, digest};
+use axum::body::Bytes;
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::http::{HeaderValue, StatusCode};
 use futures_util::{StreamExt, stream};
@@ -34,9 +37,10 @@ use crate::room_bus::Element;
 
 const PAGE_DESCRIPTION: &str = "The number of the page, from 1.";
 
-pub(crate) fn endpoints() -> [Endpoint; 3] {
+pub(crate) fn endpoints() -> [Endpoint; 4] {
     const SLIDES: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}/slides";
     const SLIDE: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}/slides/{page}";
+    const SEALED: &str = "/api/meeting/{meeting_id}/whiteboards/{whiteboard_id}/slides/{page}/sealed";
     let take_part = Access::Member(Action::TakePart);
     [
         Endpoint::get(SLIDES, "List slides", take_part, list).description(
@@ -57,6 +61,13 @@ pub(crate) fn endpoints() -> [Endpoint; 3] {
             .query(read_size)
             .limited_as(LimitedAction::Slide)
             .description("For attendees, a page does not exist until it has been shown."),
+        Endpoint::get(SEALED, "Prefetch the next slide", take_part, sealed)
+            .path_parameter("page", PAGE_DESCRIPTION)
+            .limited_as(LimitedAction::Slide)
+            .description(
+                "The small image of the page after the current one, encrypted with AES-256-GCM and a nonce of zeros. Its \
+                 key is `slides.key` once the page is shown, so a large audience need not download it at that moment.",
+            ),
     ]
 }
 
@@ -103,10 +114,41 @@ async fn image(
     Ok(StoredFile(response))
 }
 
+async fn sealed(
+    IdInMeeting(id): IdInMeeting<WhiteboardId>,
+    request: ParticipantRequest,
+    Path((_, _, number)): Path<(String, String, String)>,
+    wanted: ContentRequest,
+) -> Result<StoredFile, Problem> {
+    let number = number.parse().map_err(|_| WhiteboardRejection::NoSuchPage)?;
+    let (app, state) = (&request.app, request.check(Action::TakePart).await?);
+    let page = Page::upcoming(&state, find(&request, &state, id)?, number).ok_or(WhiteboardRejection::NoSuchPage)?;
+    let (key, image) = (page.key(), page.content());
+    drop(state);
+    let (tag, size) = (names::hex(&digest(&SHA256, &key).as_ref()[..16]), image.size + AES_256_GCM.tag_len() as u64);
+    let read = async |range| {
+        let mut content = app.feature::<SlideCache>().read(&*app.services.storage, &image).await?.to_vec();
+        // The nonce can be constant, because a key belongs to one image.
+        let key = LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("the key has 32 bytes"));
+        let nonce = Nonce::assume_unique_for_key([0; NONCE_LEN]);
+        key.seal_in_place_append_tag(nonce, Aad::empty(), &mut content).expect("an image is small enough");
+        Ok(part_of(&content.into(), range))
+    };
+    let mut response = wanted.respond(&tag, size, read).await?;
+    let headers = [(CONTENT_TYPE, "application/octet-stream"), (CACHE_CONTROL, "no-store")];
+    if response.status() != StatusCode::RANGE_NOT_SATISFIABLE {
+        response.headers_mut().extend(headers.map(|(name, value)| (name, HeaderValue::from_static(value))));
+    }
+    Ok(StoredFile(response))
+}
+
 async fn read_range(app: &App, image: &FileContent, range: Range<u64>) -> Result<Content, StorageError> {
-    let content = app.feature::<SlideCache>().read(&*app.services.storage, image).await?;
+    Ok(part_of(&app.feature::<SlideCache>().read(&*app.services.storage, image).await?, range))
+}
+
+fn part_of(content: &Bytes, range: Range<u64>) -> Content {
     let [start, end] = [range.start, range.end].map(|at| usize::try_from(at).unwrap_or(usize::MAX).min(content.len()));
-    Ok(stream::iter([Ok(content.slice(start..end))]).boxed())
+    stream::iter([Ok(content.slice(start..end))]).boxed()
 }
 
 /// Finds a page that the caller may read. Pages that were not shown cause the same error as nonexistent ones.

@@ -8,8 +8,8 @@ use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
     JobCommand, LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand,
-    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, ScheduleCommand, ShareCommand,
-    StreamCommand, SummaryCommand, WebhookCommand, WhiteboardCommand,
+    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, RegistrationCommand,
+    ScheduleCommand, ShareCommand, StreamCommand, SummaryCommand, WebhookCommand, WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -149,6 +149,8 @@ impl Command {
                 | BreakoutCommand::CloseDue { .. } => changes_access(NONE),
                 BreakoutCommand::Create { .. }
                 | BreakoutCommand::Rename { .. }
+                | BreakoutCommand::Plan { .. }
+                | BreakoutCommand::UsePlan { .. }
                 | BreakoutCommand::AskForHelp { .. } => keeps_access(NONE),
             },
             Self::CalendarFeed(CalendarFeedCommand::Create { .. } | CalendarFeedCommand::Delete { .. }) => {
@@ -275,8 +277,15 @@ impl Command {
                 | RecordingCommand::JoinParts { .. } => keeps_access(NONE),
                 RecordingCommand::Start { .. } | RecordingCommand::Resume { .. } => keeps_access(RECORD),
             },
+            Self::Registration(command) => match command {
+                RegistrationCommand::Request { .. } => keeps_access(NONE),
+                RegistrationCommand::Confirm { .. } => changes_access(NONE),
+                RegistrationCommand::Decide { .. } => changes_access(HOST),
+            },
             Self::Schedule(command) => match command {
-                ScheduleCommand::Start { .. } | ScheduleCommand::Reopen { .. } => changes_access(HOST),
+                ScheduleCommand::Start { .. } | ScheduleCommand::GoLive { .. } | ScheduleCommand::Reopen { .. } => {
+                    changes_access(HOST)
+                }
                 ScheduleCommand::End { .. }
                 | ScheduleCommand::EndAbandoned { .. }
                 | ScheduleCommand::ClearDeserted { .. } => changes_access(NONE),

@@ -3,7 +3,8 @@
 use super::actions::{Action, allows, allows_room_token};
 use super::periods::sees_everything;
 use super::{Place, Standing};
-use crate::model::{ParticipantStatus, Role, Timestamp};
+use crate::model::{Participant, ParticipantStatus, Role, Timestamp};
+use crate::state::index::is_live;
 use crate::state::{Periods, Rejection};
 
 /// Why a person may not perform an action.
@@ -51,6 +52,9 @@ impl Standing<'_> {
         }
         if action.concerns_latest_occurrence() && (self.waits() || self.lacks_approval()) {
             return Err(Rejection::NotAdmitted.into());
+        }
+        if action.concerns_latest_occurrence() && action != Action::Leave && self.waits_for_live() {
+            return Err(Rejection::MeetingNotLive.into());
         }
         if action.concerns_latest_occurrence() && is_former_visitor && !self.is_creator() {
             return Err(Denial::MissedOccurrence);
@@ -117,7 +121,8 @@ impl Standing<'_> {
         } else {
             own.map(|one| self.state.attended_periods(self.meeting, one)).unwrap_or_default()
         };
-        periods.until(self.shut_out_at())
+        let periods = periods.until(self.shut_out_at());
+        self.state.without_backstage(periods, self.meeting, self.record)
     }
 
     /// When they were moved to the waiting room or their admission lapsed, unless they have been let in since.
@@ -133,13 +138,22 @@ impl Standing<'_> {
 
     fn has_missed_occurrence(&self) -> bool {
         self.record.is_some_and(|one| {
-            one.status == ParticipantStatus::Left && !one.role.can_moderate() && !self.state.attended_latest(one)
+            one.status == ParticipantStatus::Left && !one.role.can_moderate() && !self.attended_latest_date(one)
         })
+    }
+
+    /// The hosts' preparation does not replace the date before it.
+    fn attended_latest_date(&self, one: &Participant) -> bool {
+        if !self.meeting.is_preparation || is_live(self.meeting) {
+            return self.state.attended_latest(one);
+        }
+        let latest = self.state.held_occurrences(self.meeting.id).into_iter().rfind(|held| !held.is_preparation);
+        one.joined_at.is_some() && latest.is_some_and(|held| one.left_at.is_none_or(|left| left >= held.started_at))
     }
 
     fn lacks_approval(&self) -> bool {
         let is_required = self.meeting.require_host_approval && self.meeting.started_at.is_some();
-        let has_attended = || self.record.is_some_and(|one| self.state.attended_latest(one));
+        let has_attended = || self.record.is_some_and(|one| self.attended_latest_date(one));
         is_required && self.place != Place::Inside && !self.is_creator() && !self.is_moderator() && !has_attended()
     }
 }

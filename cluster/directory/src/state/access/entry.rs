@@ -1,8 +1,8 @@
 //! What a person needs in order to enter a meeting.
 
 use super::{Place, Standing, is_sent_to_wait};
-use crate::model::{Departure, LinkGrant, Participant, ParticipantStatus, UserKind};
-use crate::state::Rejection;
+use crate::model::{Departure, LinkGrant, Meeting, Participant, ParticipantStatus, RegistrationMode, Role, UserKind};
+use crate::state::{RegistrationRejection, Rejection, State};
 
 impl Place {
     /// Checks that a participant may open a session.
@@ -19,7 +19,46 @@ impl Place {
     }
 }
 
+impl State {
+    /// Checks that a participant need not wait for the meeting to go live.
+    ///
+    /// # Errors
+    /// For an attendee of a meeting that is backstage, the same as before its start.
+    pub fn check_live_for(&self, meeting: &Meeting, one: &Participant) -> Result<(), Rejection> {
+        let waits = one.role == Role::Attendee && self.is_backstage(meeting.id) && !self.is_hosts_device(meeting, one);
+        if waits { Err(Rejection::MeetingNotLive) } else { Ok(()) }
+    }
+}
+
 impl Standing<'_> {
+    /// Whether the meeting is backstage, and they are not one of the people there.
+    #[must_use]
+    pub fn waits_for_live(&self) -> bool {
+        self.state.is_backstage(self.meeting.id)
+            && !self.is_moderator()
+            && self.record.is_none_or(|one| self.state.check_live_for(self.meeting, one).is_err())
+    }
+
+    /// Whether the meeting requires a registration, and nothing replaces it for them.
+    #[must_use]
+    pub fn needs_registration(&self) -> bool {
+        let by_address = || self.state.participant_at(self.meeting.id, self.who.email?);
+        self.meeting.webinar.registration != RegistrationMode::Off
+            && !self.record.into_iter().chain(by_address()).any(|one| one.registered_at.is_some())
+            && !self.is_welcome()
+            && !self.is_expected()
+            && self.link().is_none()
+            && self.who.user.is_none_or(|user| user.application_identity().is_none())
+    }
+
+    /// Checks that they need no registration.
+    ///
+    /// # Errors
+    /// If they do.
+    pub fn check_registration(&self) -> Result<(), Rejection> {
+        if self.needs_registration() { Err(RegistrationRejection::Required.into()) } else { Ok(()) }
+    }
+
     /// Whether they have been in the live occurrence, and that admission still holds.
     #[must_use]
     pub fn was_admitted(&self) -> bool {
@@ -77,7 +116,11 @@ impl Standing<'_> {
     /// Whether a participant who has joined but not connected would get in if they joined now.
     pub(crate) fn would_enter(&self) -> bool {
         self.is_welcome()
-            || !self.meeting.locked && !self.needs_admission() && !self.needs_account() && self.check_policy().is_ok()
+            || !self.meeting.locked
+                && !self.needs_admission()
+                && !self.needs_account()
+                && !self.needs_registration()
+                && self.check_policy().is_ok()
     }
 
     /// Checks that they may watch as a viewer. No host admits viewers, so the meeting's current rules apply for as long
@@ -99,6 +142,7 @@ impl Standing<'_> {
         if self.needs_account() || !has_password && self.needs_password() {
             return Err(Rejection::ParticipantNotFound);
         }
+        self.check_registration()?;
         self.check_policy()
     }
 
@@ -110,6 +154,7 @@ impl Standing<'_> {
         if self.is_blocked() {
             return Err(Rejection::ParticipantRemoved);
         }
+        self.check_registration()?;
         let was_removed = self.place != Place::Inside && self.record.is_some_and(|one| one.was_removed);
         if (was_removed || self.is_held_back()) && self.needs_admission() {
             Err(Rejection::NotAdmitted)

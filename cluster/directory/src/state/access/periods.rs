@@ -8,10 +8,10 @@
 //! | other users | each occurrence that they entered |
 //! | other guests | each occurrence that they entered, until they last left it |
 //!
-//! A meeting can also hide the chat from when a reader was not there: see [`State::chat_periods_of`].
+//! An attendee's periods never include the backstage. A meeting can also hide the chat from when a reader was not there: see [`State::chat_periods_of`].
 
 use crate::model::{
-    ChatHistory, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, ParticipantId, ParticipantStatus,
+    ChatHistory, Meeting, MeetingId, MeetingStatus, MeetingType, Participant, ParticipantId, ParticipantStatus, Role,
     Timestamp,
 };
 use crate::state::State;
@@ -45,6 +45,15 @@ impl Periods {
         self.0.retain(|(from, _)| *from <= end);
         self.0.iter_mut().for_each(|(_, to)| *to = end.min(*to));
         self
+    }
+
+    /// Without the time from `from` to `to`.
+    fn without(self, from: Timestamp, to: Option<Timestamp>) -> Self {
+        let before = Timestamp::from_millis(from.millis().saturating_sub(1));
+        let parts = |(start, end): (Timestamp, Timestamp)| {
+            std::iter::once((start, end.min(before))).chain(to.map(|to| (start.max(after(to)), end)))
+        };
+        Self(self.0.into_iter().flat_map(parts).filter(|(start, end)| start <= end).collect())
     }
 
     fn merged(periods: Vec<(Timestamp, Timestamp)>) -> Self {
@@ -146,6 +155,26 @@ impl State {
     pub fn current_period(&self, meeting: &Meeting) -> Periods {
         let hidden_until = if self.is_personal(meeting) { Some(self.now) } else { meeting.ended_at };
         Periods(vec![(hidden_until.map_or_else(|| latest_start(meeting), after), NOT_YET)])
+    }
+
+    /// Takes the backstage out of a reader's periods, except where they were there themselves, or may go there now.
+    pub(crate) fn without_backstage(
+        &self,
+        periods: Periods,
+        meeting: &Meeting,
+        reader: Option<&Participant>,
+    ) -> Periods {
+        let was_there = |from: Timestamp, to: Option<Timestamp>, one: &Participant| match to {
+            None => self.check_live_for(meeting, one).is_ok(),
+            Some(to) => {
+                let is_within = |stay: &Stay| stay.from < to && stay.to.is_none_or(|left| left > from);
+                one.role.can_moderate() && !one.is_stand_in()
+                    || one.role != Role::Attendee && self.stays_of(one).iter().any(is_within)
+            }
+        };
+        let hidden =
+            self.backstages_of(meeting.id).filter(|time| !reader.is_some_and(|one| was_there(time.from, time.to, one)));
+        hidden.fold(periods, |periods, time| periods.without(time.from, time.to))
     }
 
     /// The time to store for a change of content. A change after the end belongs to the last occurrence, unless it may

@@ -8,7 +8,8 @@ impl Viewer {
     #[must_use]
     pub fn attendee(state: &State, meeting: MeetingId, participant: Option<ParticipantId>) -> Self {
         let own = participant.and_then(|id| state.participant(meeting, id)).map(|me| state.periods_of(me));
-        let periods = own.or_else(|| Some(state.current_period(state.meeting(meeting)?))).unwrap_or_default();
+        let current = |record| state.without_backstage(state.current_period(record), record, None);
+        let periods = own.or_else(|| state.meeting(meeting).map(current)).unwrap_or_default();
         Self { meeting, participant, is_host: false, periods }
     }
 
@@ -18,7 +19,11 @@ impl Viewer {
     pub fn of_live_occurrence(state: &State, meeting: MeetingId, me: ParticipantId) -> Self {
         let participant = Some(me);
         match state.meeting(meeting).filter(|record| !state.is_personal(record)) {
-            Some(record) => Self { meeting, participant, is_host: false, periods: state.current_period(record) },
+            Some(record) => {
+                let periods =
+                    state.without_backstage(state.current_period(record), record, state.participant(meeting, me));
+                Self { meeting, participant, is_host: false, periods }
+            }
             None => Self::attendee(state, meeting, participant),
         }
     }

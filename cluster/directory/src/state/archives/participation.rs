@@ -153,7 +153,13 @@ impl State {
         let mut occurrences = if is_series { self.held_occurrences(id) } else { Vec::new() };
         // A dormant meeting's last occurrence has not ended.
         if let Some(started_at) = meeting.started_at.filter(|_| is_series && is_live(meeting)) {
-            occurrences.push(HeldOccurrence { started_at, ended_at: NOT_YET, people: 0, attended_ms: 0 });
+            occurrences.push(HeldOccurrence {
+                started_at,
+                ended_at: NOT_YET,
+                people: 0,
+                attended_ms: 0,
+                is_preparation: false,
+            });
         }
         let recordings: Vec<&Recording> = self.recordings(id).collect();
         if occurrences.is_empty() && recordings.is_empty() {

@@ -116,7 +116,8 @@ impl State {
         let mut all = self.archives_with(series, &[kind]);
         let (entries, bytes) =
             (self.archived_entries(series, kind.content()), all.iter().map(|one| one.object.size).sum());
-        let is_over = (kind.declaration().is_over)(Archived { segments: all.len(), entries, bytes });
+        let archived = Archived { segments: all.len(), entries, bytes, allowance: self.allowance(series) };
+        let is_over = (kind.declaration().is_over)(archived);
         all.retain(|one| is_over || one.object.size < SMALL_BYTES);
         all
     }

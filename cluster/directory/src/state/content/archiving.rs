@@ -79,6 +79,8 @@ pub(crate) struct Archived {
     pub(crate) segments: usize,
     pub(crate) entries: usize,
     pub(crate) bytes: u64,
+    /// See [`State::allowance`].
+    pub(crate) allowance: usize,
 }
 
 /// An erasure that happened while a segment was archived.

@@ -5,7 +5,8 @@ use super::tables::other_tables;
 use crate::format::enum_layout;
 use crate::model::WhiteboardId;
 use crate::state::features::{
-    attendance, captions, chat, files, polls, quality, questions, recordings, stays, whiteboards,
+    attendance, breakouts, captions, chat, files, polls, quality, questions, recordings, registrations, stays,
+    whiteboards,
 };
 
 macro_rules! content_kinds {
@@ -42,6 +43,10 @@ content_kinds! {
     Questions: questions::content::CONTENT,
     /// The summaries of recordings.
     Summaries: recordings::summaries::CONTENT,
+    /// The groups that are prepared for a date.
+    PlannedGroups: breakouts::plans::CONTENT,
+    /// The registrations that wait for approval or were declined. An approved one is part of a participant's record.
+    Registrations: registrations::content::CONTENT,
 }
 
 /// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
@@ -93,7 +98,7 @@ impl SegmentKind {
 // No occurrence's expiry deletes these rows, and no erasure finds them unless a feature asks for it.
 other_tables! {
     // The meeting itself, its people and its settings. They move into its archive, and go when it is deleted.
-    archived: meetings, participants, shared, breakouts, occurrences, later_invitations, vacancies;
+    archived: meetings, participants, shared, breakouts, occurrences, later_invitations, vacancies, backstages;
     // These go when it is deleted too, but stay in memory while it is archived.
     resident: rooms, mails, reminded, waiting_room_messages, objects, recording_shares, watch_links, platform_meetings,
         callbacks, archives, archived_people, archived_witnesses, archived_visitors, archived_occurrences,

@@ -7,15 +7,16 @@ use super::kinds::OTHER_TABLES;
 use super::tables::Lifetime;
 use super::{ContentKind, Expiry};
 use crate::model::{
-    ConsentSource, FileId, LiveKitClient, LiveKitRoom, PollKind, PublishedTrack, ShareAudience, Source,
+    ConsentSource, FileId, LiveKitClient, LiveKitRoom, PollKind, PublishedTrack, RegistrationMode, ShareAudience,
+    Source, WebinarSettings,
 };
 use crate::state::archives::packs::tests::pack_command;
 use crate::state::archives::tests::{Objects, forget};
 use crate::state::tests::*;
 use crate::state::{
-    ArchiveCommand, CallbackKind, CaptionCommand, ClientChange, JoinedParts, LiveKitCommand, MeetingPatch, Need,
-    NewStream, PlatformCommand, RecordingCommand, RoomSettings, ScheduleCommand, ShareCommand, StreamCommand, StreamId,
-    WatchSecret, Webhook, WebhookCommand, for_each_table,
+    ArchiveCommand, BreakoutCommand, CallbackKind, CaptionCommand, ClientChange, JoinedParts, LiveKitCommand,
+    MeetingPatch, Need, NewStream, PlannedGroup, PlatformCommand, RecordingCommand, RegistrationCommand, RoomSettings,
+    ScheduleCommand, ShareCommand, StreamCommand, StreamId, WatchSecret, Webhook, WebhookCommand, for_each_table,
 };
 
 const MEETING: MeetingId = MeetingId::from_uuid(Uuid::from_u128(1));
@@ -154,6 +155,26 @@ impl Scenario {
                 self.run(questions::vote(1, 1, 3, true));
             }
             ContentKind::Summaries => recordings::texts::summarise(&mut self.log, &[3]),
+            ContentKind::PlannedGroups => {
+                let groups =
+                    vec![Arc::new(PlannedGroup { name: "Pair".to_owned(), members: vec![person(2), person(3)] })];
+                self.run(Command::Breakout(BreakoutCommand::Plan {
+                    meeting: MEETING,
+                    date: self.log.state.now(),
+                    groups,
+                }));
+            }
+            ContentKind::Registrations => {
+                let set = |registration| MeetingPatch {
+                    guests_allowed: Some(true),
+                    webinar: Some(WebinarSettings { registration, ..WebinarSettings::default() }),
+                    ..MeetingPatch::default()
+                };
+                self.log.update(set(RegistrationMode::Approval));
+                let (address, name) = ("zoe@example.org".to_owned(), "Zoe".to_owned());
+                self.run(Command::Registration(RegistrationCommand::Confirm { meeting: MEETING, address, name }));
+                self.log.update(set(RegistrationMode::Off));
+            }
         }
     }
 
@@ -252,7 +273,14 @@ fn archived_meeting() -> BTreeSet<&'static str> {
     let mut one = Scenario::new();
     one.run(Command::CreateMeeting(Scenario::new_meeting(MeetingType::Scheduled)));
     one.log.update(MeetingPatch { start_time: Some(Timestamp::from_millis(20_000)), ..MeetingPatch::default() });
+    let backstage = |backstage| MeetingPatch {
+        webinar: Some(WebinarSettings { backstage, ..WebinarSettings::default() }),
+        ..MeetingPatch::default()
+    };
+    one.log.update(backstage(true));
     one.run(Command::Schedule(ScheduleCommand::Start { meeting: MEETING }));
+    one.run(Command::Schedule(ScheduleCommand::GoLive { meeting: MEETING }));
+    one.log.update(backstage(false));
     one.everyone_joins();
     one.end();
     one.run(Command::Schedule(ScheduleCommand::Reopen { meeting: MEETING }));

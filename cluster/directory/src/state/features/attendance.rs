@@ -29,7 +29,7 @@ use crate::state::index::is_live;
 /// The maximum number of stored occurrences of a series. The oldest are deleted first.
 pub(crate) const OCCURRENCES_MAX: usize = if cfg!(test) { 5 } else { 1_000 };
 
-/// The maximum number of attendees in all stored occurrences of a series: enough for 1,000 occurrences with 50 people.
+/// The maximum number of attendees in all stored occurrences of a series, times its [allowance](State::allowance).
 /// The oldest occurrences lose their attendees first, and the latest one always keeps them.
 pub(crate) const ATTENDEES_MAX: usize = if cfg!(test) { 8 } else { 50_000 };
 
@@ -48,9 +48,11 @@ pub struct HeldOccurrence {
     pub people: u32,
     /// The sum of the times that they attended.
     pub attended_ms: u64,
+    /// See [`Meeting::is_preparation`].
+    pub is_preparation: bool,
 }
 
-struct_layout!(HeldOccurrence { started_at, ended_at, people, attended_ms });
+struct_layout!(HeldOccurrence { started_at, ended_at, people, attended_ms } since 6 { is_preparation });
 
 /// What a series stores about an occurrence, apart from its attendees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,9 +106,10 @@ impl Attendee {
 }
 
 impl HeldOccurrence {
-    fn new(Visit { from, to }: Visit, attendees: &[Attendee]) -> Self {
+    fn new(meeting: &Meeting, Visit { from, to }: Visit, attendees: &[Attendee]) -> Self {
         let people = u32::try_from(attendees.len()).unwrap_or(u32::MAX);
-        Self { started_at: from, ended_at: to, people, attended_ms: attendees.iter().map(Attendee::attended_ms).sum() }
+        let attended_ms = attendees.iter().map(Attendee::attended_ms).sum();
+        Self { started_at: from, ended_at: to, people, attended_ms, is_preparation: meeting.is_preparation }
     }
 
     /// The duration in milliseconds.
@@ -125,7 +128,8 @@ impl State {
             return self.archived_occurrences.get(&meeting).map(|all| all.to_vec()).unwrap_or_default();
         };
         let stored = self.occurrences.prefixed(&meeting, None).map(|(_, one)| one.held);
-        let latest = self.unstored(record).map(|time| HeldOccurrence::new(time, &self.latest_attendees(meeting, time)));
+        let latest =
+            self.unstored(record).map(|time| HeldOccurrence::new(record, time, &self.latest_attendees(meeting, time)));
         stored.chain(latest).collect()
     }
 
@@ -200,7 +204,7 @@ impl State {
         let is_stored = series.status == MeetingStatus::Scheduled && self.cluster_version() >= 3;
         let Some(time) = self.unstored(series).filter(|_| is_stored) else { return };
         let (key, mut attendees) = (self.latest_key(series), self.latest_attendees(series.id, time));
-        let held = HeldOccurrence::new(time, &attendees);
+        let held = HeldOccurrence::new(series, time, &attendees);
         let shared_so_far_ms = self.screen_sharing_millis(series.id, time.to);
         self.occurrences.insert(key, StoredOccurrence { held, shared_so_far_ms });
         attendees.retain(|one| self.participant(series.id, one.participant).is_some_and(|record| !record.is_erased));
@@ -216,7 +220,7 @@ impl State {
         let mut attendees = 0;
         for (place, key) in newest_first.into_iter().enumerate() {
             attendees += self.stored_attendees(&key).count();
-            if place >= OCCURRENCES_MAX || place > 0 && attendees > ATTENDEES_MAX {
+            if place >= OCCURRENCES_MAX || place > 0 && attendees > ATTENDEES_MAX * self.allowance(series) {
                 self.remove_attendees(key);
             }
             if place >= OCCURRENCES_MAX {
@@ -262,13 +266,15 @@ impl State {
     }
 
     /// The occurrences of a tenant's meetings that began in a period and have ended, with the creator of each meeting.
+    /// Preparation is left out.
     pub fn held_in<'s>(
         &'s self,
         tenant: &'s TenantId,
         period: &'s Range<Timestamp>,
     ) -> impl Iterator<Item = (UserId, Vec<HeldOccurrence>)> {
         let within = move |all: &[HeldOccurrence]| {
-            let found: Vec<_> = all.iter().filter(|one| period.contains(&one.started_at)).copied().collect();
+            let found: Vec<_> =
+                all.iter().filter(|one| period.contains(&one.started_at) && !one.is_preparation).copied().collect();
             Some(found).filter(|found| !found.is_empty())
         };
         let resident = self.meetings().filter(move |one| one.tenant == *tenant && one.started_at.is_some());

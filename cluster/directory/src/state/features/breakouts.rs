@@ -5,6 +5,7 @@
 //! only while they are open. The leader closes them when their time is up.
 
 mod assignment;
+pub(crate) mod plans;
 pub(crate) mod rejection;
 mod visits;
 
@@ -13,8 +14,11 @@ pub(crate) mod tests;
 
 use std::sync::Arc;
 
+use self::plans::PlannedGroup;
 use crate::format::{enum_layout, struct_layout};
-use crate::model::{Author, BreakoutRoom, Breakouts, MeetingId, ParticipantId, RoomId, RoomVisit, Timestamp};
+use crate::model::{
+    Author, BreakoutPermissions, BreakoutRoom, Breakouts, MeetingId, ParticipantId, RoomId, RoomVisit, Timestamp,
+};
 use crate::state::index::{Index, is_live};
 use crate::state::invariant::ensure;
 use crate::state::{
@@ -83,6 +87,17 @@ pub enum BreakoutCommand {
     CloseDue {
         meeting: MeetingId,
     },
+    /// Replaces the groups that are prepared for the occurrence that starts at `date`.
+    Plan {
+        meeting: MeetingId,
+        date: Timestamp,
+        groups: Vec<Arc<PlannedGroup>>,
+    },
+    /// Replaces the rooms and their assignments with the groups of a date.
+    UsePlan {
+        meeting: MeetingId,
+        date: Timestamp,
+    },
 }
 
 /// Changes to the settings of breakout rooms. Fields with `None` stay as they are.
@@ -97,6 +112,7 @@ pub struct BreakoutPatch {
     pub closes_in: Option<Option<u64>>,
 }
 
+struct_layout!(BreakoutPermissions { share_screen, draw });
 struct_layout!(BreakoutRoom { id, name });
 struct_layout!(Breakouts { rooms, people_choose, people_may_return, assigns_latecomers, opened_at, closes_at });
 struct_layout!(RoomVisit { room, name, entered_at, left_at });
@@ -111,6 +127,8 @@ enum_layout!(BreakoutCommand {
     6 since 2: Enter { meeting, participant, room },
     7 since 2: AskForHelp { meeting, participant, asks },
     8 since 2: CloseDue { meeting },
+    9 since 6: Plan { meeting, date, groups },
+    10 since 6: UsePlan { meeting, date },
 });
 
 impl FeatureCommand for BreakoutCommand {
@@ -123,13 +141,18 @@ impl FeatureCommand for BreakoutCommand {
         | Self::Distribute { meeting, .. }
         | Self::Enter { meeting, .. }
         | Self::AskForHelp { meeting, .. }
+        | Self::Plan { meeting, .. }
+        | Self::UsePlan { meeting, .. }
         | Self::CloseDue { meeting, .. }) = self;
         Some(*meeting)
     }
 
     fn properties(&self) -> Properties<'_> {
         match self {
-            Self::Create { meeting, .. } => Properties::audited_in("breakout_rooms.create", *meeting),
+            Self::Create { meeting, .. } | Self::UsePlan { meeting, .. } => {
+                Properties::audited_in("breakout_rooms.create", *meeting)
+            }
+            Self::Plan { meeting, .. } => Properties::audited_in("breakout_rooms.plan", *meeting),
             Self::Rename { meeting, .. } => Properties::audited_in("breakout_rooms.rename", *meeting),
             Self::Delete { meeting, .. } => Properties::audited_in("breakout_rooms.delete", *meeting).frees_space(),
             Self::Update { meeting, patch } => {
@@ -147,8 +170,9 @@ impl FeatureCommand for BreakoutCommand {
     }
 
     fn growth(&self) -> Option<Growth<'_>> {
-        let Self::Create { meeting, .. } = self else { return None };
-        Some(Growth::Content(*meeting))
+        let adds =
+            matches!(self, Self::Create { .. }) || matches!(self, Self::Plan { groups, .. } if !groups.is_empty());
+        self.meeting().filter(|_| adds).map(Growth::Content)
     }
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
@@ -164,6 +188,8 @@ impl FeatureCommand for BreakoutCommand {
             Self::Distribute { meeting, seed, everyone } => state.distribute_to_rooms(*meeting, *seed, *everyone),
             Self::Enter { meeting, participant, room } => state.enter_room(*meeting, *participant, *room),
             Self::AskForHelp { meeting, participant, asks } => state.ask_for_help(*meeting, *participant, *asks),
+            Self::Plan { meeting, date, groups } => state.plan_groups(*meeting, *date, groups),
+            Self::UsePlan { meeting, date } => state.use_planned_groups(*meeting, *date),
             Self::CloseDue { meeting } => {
                 if state.breakouts(*meeting).and_then(|rooms| rooms.closes_at).is_some_and(|at| at <= state.now) {
                     state.close_breakouts(*meeting);
@@ -207,6 +233,9 @@ impl State {
         }
         if breakouts.rooms.len() > BREAKOUT_ROOMS_MAX {
             return Err(BreakoutRejection::TooMany.into());
+        }
+        if breakouts.are_open() {
+            self.hand_out_slide(meeting, rooms);
         }
         if !rooms.is_empty() {
             self.put_breakouts(meeting, breakouts);
@@ -279,6 +308,9 @@ impl State {
         }
         if breakouts != before {
             let (were_open, are_open) = (before.are_open(), breakouts.are_open());
+            if are_open && !were_open {
+                self.hand_out_slide(meeting, &breakouts.rooms);
+            }
             self.put_breakouts(meeting, breakouts);
             match (were_open, are_open) {
                 (false, true) => self.move_everyone(meeting, true),
@@ -328,6 +360,8 @@ impl State {
             }
         }
         self.rewrite_recorded_rooms(meeting, change);
+        self.rewrite_worksheet_names(meeting, change);
+        self.change_planned_groups(meeting, |group| PlannedGroup { name: change(&group.name), ..group.clone() });
         self.rewrite_visits(meeting, change);
     }
 

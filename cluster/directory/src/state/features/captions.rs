@@ -438,6 +438,13 @@ impl State {
         self.emit(EventKind::LiveCaptionsChanged { meeting });
     }
 
+    /// Discards the speech that is being recognised. The leader then assigns a node again.
+    pub(crate) fn restart_recognition(&mut self, meeting: MeetingId) {
+        if let Some(live) = self.live_captions(meeting).cloned() {
+            self.put_live_captions(meeting, Some(LiveCaptions { recognizer: None, ..live }));
+        }
+    }
+
     /// Turns the speech recognition of a meeting off.
     pub(crate) fn end_live_captions(&mut self, meeting: MeetingId) {
         if self.live_captions(meeting).is_some() {

@@ -45,7 +45,7 @@ const MAILS_PER_COMMAND_MAX_V1: usize = 1_000;
 pub(crate) const MESSAGE_MAX: usize = 8_000;
 
 /// The maximum size of an email address (RFC 5321 §4.5.3.1.3, without the brackets).
-const ADDRESS_MAX: usize = 254;
+pub(crate) const ADDRESS_MAX: usize = 254;
 
 /// How many characters of a mail server's error message are stored.
 const FAULT_MAX: usize = 300;
@@ -104,7 +104,8 @@ impl State {
 
     pub(crate) fn send_reminders(&mut self, id: MeetingId, start: Timestamp) -> Result<Applied, Rejection> {
         let meeting = Arc::clone(self.meetings.get(&id).ok_or(Rejection::MeetingNotFound)?);
-        if meeting.status != MeetingStatus::Scheduled || self.is_reminded(id, start) {
+        let is_to_come = meeting.status == MeetingStatus::Scheduled || self.is_backstage(id);
+        if !is_to_come || self.is_reminded(id, start) {
             return Ok(Applied::Done);
         }
         self.reminded.insert(id, start);
@@ -223,7 +224,7 @@ impl State {
             false => without_record(&name.parse().ok()?),
         });
         let belongs = |one: &&Participant| {
-            let invited = meeting.invites(one.user.as_ref(), one.email.as_deref());
+            let invited = one.registered_at.is_some() || meeting.invites(one.user.as_ref(), one.email.as_deref());
             let stays = one.role.can_moderate() || invited || one.status == ParticipantStatus::Invited;
             stays && one.status != ParticipantStatus::Removed
         };
@@ -250,23 +251,28 @@ impl State {
             // Cluster version 1 derives the id from the email address, which lets the address be guessed from the id.
             let of_place = [&meeting.id.uuid().as_bytes()[..], &place.to_be_bytes()].concat();
             let seed = if self.cluster_version() < 2 { folded.as_bytes() } else { &of_place };
-            self.put_mail(Mail {
-                id: MailId::from_uuid(self.derived_id(seed)),
-                tenant: meeting.tenant.clone(),
-                meeting: meeting.id,
-                address,
-                kind: kind.clone(),
-                written_at: self.now,
-                status: MailStatus::Waiting { until: self.now },
-                tries: 0,
-                tried_at: None,
-                fault: None,
-                refused_since: None,
-            });
+            self.queue_mail(meeting, seed, address, kind.clone());
         }
         let sender = if let MailKind::Invitation { from, .. } = kind { from } else { &meeting.creator };
         self.count_mails(&meeting.tenant, sender, written);
         (written, u32::try_from(left_out).unwrap_or(u32::MAX).saturating_add(self.trim_mails()))
+    }
+
+    /// Queues one email, whose id is derived from `seed`. The caller counts it, and then trims the queue.
+    pub(crate) fn queue_mail(&mut self, meeting: &Meeting, seed: &[u8], address: String, kind: MailKind) {
+        self.put_mail(Mail {
+            id: MailId::from_uuid(self.derived_id(seed)),
+            tenant: meeting.tenant.clone(),
+            meeting: meeting.id,
+            address,
+            kind,
+            written_at: self.now,
+            status: MailStatus::Waiting { until: self.now },
+            tries: 0,
+            tried_at: None,
+            fault: None,
+            refused_since: None,
+        });
     }
 
     /// Evicts the emails above the limits. Returns how many of them had not been sent.

@@ -1,5 +1,6 @@
 //! Commands that create, change, start, pause, end and delete meetings.
 
+mod backstage;
 pub(crate) mod deserted;
 pub(crate) mod dormancy;
 pub(crate) mod invitations;
@@ -19,6 +20,7 @@ use settings::patched;
 
 use crate::model::{Meeting, MeetingId, MeetingStatus, MeetingType, Room, Timestamp};
 use crate::state::content::declarations;
+use crate::state::features::HOOKS;
 use crate::state::features::encryption::check_settings;
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
@@ -60,6 +62,7 @@ impl State {
 
     fn new_meeting(&self, new: NewMeeting) -> Meeting {
         Meeting {
+            breakout_permissions: self.unlocked(&new.tenant, new.breakout_permissions),
             id: new.id,
             tenant: new.tenant,
             creator: new.creator,
@@ -99,6 +102,8 @@ impl State {
             recording_access: new.recording_access,
             revoked_links: 0,
             idle: None,
+            webinar: new.webinar,
+            is_preparation: false,
         }
     }
 
@@ -116,6 +121,7 @@ impl State {
             self.check_change_by_acting_host(old, patch)?;
         }
         let mut meeting = self.with_checked_size(patched(Meeting::clone(old), patch.clone()))?;
+        meeting.breakout_permissions = self.unlocked(&meeting.tenant, meeting.breakout_permissions);
         // A rule turns a single meeting into a series. Earlier cluster versions never change the type this way.
         if patch.recurrence.is_some() && old.can_become_series() && self.cluster_version() >= 3 {
             meeting.meeting_type = MeetingType::Recurring;
@@ -133,7 +139,8 @@ impl State {
         check_settings(&meeting)?;
         let before = Arc::clone(old);
         let narrowed = meeting.features != old.features;
-        let is_permission_changed = meeting.denied != old.denied;
+        let is_permission_changed =
+            meeting.denied != old.denied || meeting.breakout_permissions != old.breakout_permissions;
         self.note_host_settings(&before, patch);
         self.put_meeting(meeting);
         // Cluster version 1 keeps the participant records of people who were dropped from the invitation list.
@@ -205,7 +212,11 @@ impl State {
         // The previous occurrence is not stored yet if it ended before cluster version 3.
         self.record_occurrence(&meeting);
         self.reset_rehearsed_decks(id, meeting.ended_at);
-        let meeting = Meeting { status: MeetingStatus::Live, started_at: Some(self.now), ended_at: None, ..meeting };
+        if meeting.webinar.backstage {
+            self.open_backstage(id);
+        }
+        let (started_at, is_preparation) = (Some(self.now), self.cluster_version() >= 6);
+        let meeting = Meeting { status: MeetingStatus::Live, started_at, ended_at: None, is_preparation, ..meeting };
         self.put_meeting(meeting);
         let home = self.home_for(room);
         self.put_room(Room { id: room, meeting: id, home, home_epoch: self.revision }, true);
@@ -236,13 +247,20 @@ impl State {
         // Version 1 does not store the occurrence number.
         let occurrence = meeting.occurrence + u32::from(self.cluster_version() >= 2);
         let ended_at = Some(self.now);
-        let meeting = Meeting { status, locked: false, ended_at, occurrence, ..Meeting::clone(meeting) };
+        // Only a meeting that can start again has anything to prepare for.
+        let is_preparation = meeting.is_preparation && status == MeetingStatus::Scheduled;
+        let meeting =
+            Meeting { status, locked: false, ended_at, occurrence, is_preparation, ..Meeting::clone(meeting) };
         self.stop_recordings(id, |_| true);
         self.end_live_captions(id);
         self.end_streaming(id);
         self.disconnect_all(id);
         self.remove_waiting_room_message(id);
         declarations().filter_map(|kind| kind.close).for_each(|close| close(self, id));
+        if is_preparation || self.is_backstage(id) {
+            self.reset_rehearsed_decks(id, meeting.started_at);
+        }
+        self.close_backstage(id);
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);
         self.close_platform_room(id);
@@ -252,6 +270,7 @@ impl State {
         self.put_meeting(meeting.clone());
         self.put_room(Room { id: room, meeting: id, home: None, home_epoch: self.revision }, false);
         self.record_occurrence(&meeting);
+        HOOKS.iter().for_each(|hooks| (hooks.ended)(self, id));
         Ok(Applied::Done)
     }
 

@@ -141,7 +141,7 @@ impl State {
             // No one has seen a participant who never connected, so undo the join. To come back, they must join again.
             let names = (participant.user.as_ref(), participant.email.as_deref());
             let is_invited = self.meeting(meeting).is_some_and(|record| record.invites(names.0, names.1));
-            if is_invited || participant.link.is_some() {
+            if is_invited || participant.link.is_some() || participant.registered_at.is_some() {
                 self.put_participant(Participant { status: ParticipantStatus::Invited, ..participant });
                 if self.cluster_version() >= 3 {
                     self.delete_unsent_files_of(meeting, id);
@@ -324,6 +324,7 @@ pub(crate) fn new_participant(
         asked_for_help_at: None,
         sent_to_wait_in: None,
         lapsed_at: None,
+        registered_at: None,
         revision: 0,
     }
 }

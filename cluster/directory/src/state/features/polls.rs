@@ -20,7 +20,7 @@ use std::sync::Arc;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     Author, MeetingId, ParticipantId, Poll, PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Tally,
-    UserId,
+    Timestamp, UserId,
 };
 use crate::state::invariant::ensure;
 use crate::state::records::participants::is_visible;
@@ -29,8 +29,11 @@ use crate::state::{
     Properties, Rejection, State, WebhookEvent,
 };
 
-/// The maximum number of polls in a meeting, across all its occurrences.
+/// The maximum number of polls for one date. Before cluster version 6, it counts all occurrences.
 pub const POLLS_MAX: usize = 500;
+
+/// The maximum number of polls in all occurrences of a series.
+pub const SERIES_POLLS_MAX: usize = 5_000;
 
 /// The maximum number of options in a poll.
 pub const POLL_OPTIONS_MAX: usize = 30;
@@ -88,16 +91,18 @@ pub struct PollPatch {
     pub is_anonymous: Option<bool>,
     pub results_for: Option<ResultsFor>,
     pub status: Option<PollStatus>,
+    /// `Some(None)` removes the date.
+    pub planned_for: Option<Option<Timestamp>>,
 }
 
 enum_layout!(PollKind { 0 since 2: Single, 1 since 2: Multiple, 2 since 2: Ranking });
 enum_layout!(PollStatus { 0 since 2: Draft, 1 since 2: Open, 2 since 2: Closed });
 enum_layout!(ResultsFor { 0 since 2: Everyone, 1 since 2: EveryoneAfterwards, 2 since 2: Hosts });
 struct_layout!(PollOption { text, is_correct });
-struct_layout!(PollContent { question, kind, options, is_anonymous, results_for });
+struct_layout!(PollContent { question, kind, options, is_anonymous, results_for } since 6 { planned_for });
 struct_layout!(Tally { voters, votes, correct });
 struct_layout!(Poll { id, meeting, content, status, occurrence, opened_at, closed_at, unlinked } since 3 { authors, is_erased });
-struct_layout!(PollPatch { question, kind, options, is_anonymous, results_for, status });
+struct_layout!(PollPatch { question, kind, options, is_anonymous, results_for, status } since 6 { planned_for });
 enum_layout!(PollCommand {
     0 since 2: Create { meeting, poll, content, open },
     1 since 2: Update { meeting, poll, patch },
@@ -182,6 +187,7 @@ impl PollPatch {
             options: self.options.as_ref().unwrap_or(&content.options).clone(),
             is_anonymous: self.is_anonymous.unwrap_or(content.is_anonymous),
             results_for: self.results_for.unwrap_or(content.results_for),
+            planned_for: self.planned_for.unwrap_or(content.planned_for),
         }
     }
 }
@@ -250,8 +256,17 @@ impl State {
         if self.polls.contains_key(&(meeting, id)) {
             return Err(Rejection::AlreadyExists);
         }
-        if self.polls(meeting).count() + self.archived_entries(meeting, ContentKind::Polls) >= POLLS_MAX {
+        let all = self.polls(meeting).count() + self.archived_entries(meeting, ContentKind::Polls);
+        let is_of_date = |one: &&Poll| {
+            one.content.planned_for == content.planned_for
+                && (one.status == PollStatus::Draft || one.occurrence == occurrence)
+        };
+        let counted = if self.cluster_version() >= 6 { self.polls(meeting).filter(is_of_date).count() } else { all };
+        if counted >= POLLS_MAX {
             return Err(PollRejection::TooMany.into());
+        }
+        if all >= SERIES_POLLS_MAX {
+            return Err(PollRejection::TooManyInSeries.into());
         }
         check_content(content)?;
         self.put_poll(Poll {

@@ -22,7 +22,8 @@ use crate::state::{
     RecordingRejection, Rejection, State, WebhookEvent,
 };
 
-/// The maximum number of questions in a meeting. See [`crate::state::eviction`] for the eviction order.
+/// The maximum number of questions in a meeting, times its [allowance](State::allowance). See
+/// [`crate::state::eviction`] for the eviction order.
 pub const QUESTIONS_CAP: usize = if cfg!(test) { 20 } else { 2_000 };
 
 /// The maximum size of a question or an answer, in bytes: 2,000 characters in any script.
@@ -45,7 +46,7 @@ pub enum QuestionCommand {
         anonymous: bool,
         text: Arc<str>,
     },
-    /// Answers, dismisses or restores a question.
+    /// Approves, answers, dismisses or restores a question.
     Update {
         meeting: MeetingId,
         question: QuestionId,
@@ -53,7 +54,7 @@ pub enum QuestionCommand {
         by: Option<ParticipantId>,
         /// The new status; `None` keeps the current status.
         status: Option<QuestionStatus>,
-        /// The new status; `None` keeps the current status.
+        /// The new answer; `None` keeps the current one.
         answer: Option<Arc<str>>,
     },
     /// Deletes a question with its votes. Has no effect if there is none.
@@ -62,7 +63,7 @@ pub enum QuestionCommand {
     Vote { meeting: MeetingId, question: QuestionId, participant: ParticipantId, voted: bool },
 }
 
-enum_layout!(QuestionStatus { 0 since 2: Open, 1 since 2: Answered, 2 since 2: Dismissed });
+enum_layout!(QuestionStatus { 0 since 2: Open, 1 since 2: Answered, 2 since 2: Dismissed, 3 since 6: Pending });
 struct_layout!(Question { id, meeting, participant, text, asked_at, occurrence, status, answer, answered_by } since 3 {
     anonymous_asker,
 } since 4 { answered_at });
@@ -173,7 +174,7 @@ impl State {
         if record.features.questions_disabled {
             return Err(QuestionRejection::Disabled.into());
         }
-        let occurrence = record.occurrence;
+        let (occurrence, reviews) = (record.occurrence, record.webinar.review_questions);
         self.check_may_add(ContentKind::Questions, meeting, participant)?;
         if anonymous {
             self.check_permission(meeting, Some(participant), Permission::AskAnonymously)?;
@@ -197,13 +198,15 @@ impl State {
             text: text.to_owned(),
             asked_at: self.now,
             occurrence,
-            status: QuestionStatus::Open,
+            status: if reviews && !asker.role.can_moderate() { QuestionStatus::Pending } else { QuestionStatus::Open },
             answer: String::new(),
             answered_by: None,
             answered_at: None,
             anonymous_asker: is_secret.then_some(participant),
         };
-        if self.is_held(meeting, &question) && self.questions(meeting).count() >= HELD_FACTOR * QUESTIONS_CAP {
+        if self.is_held(meeting, &question)
+            && self.questions(meeting).count() >= HELD_FACTOR * QUESTIONS_CAP * self.allowance(meeting)
+        {
             return Err(RecordingRejection::Held.into());
         }
         if !is_secret {
@@ -229,7 +232,7 @@ impl State {
             return (self.questions(meeting).count() > QUESTIONS_CAP).then_some(oldest.id);
         }
         let (shares, lists) = (&self.index.shares, [NAMED, UNNAMED].map(|list| (meeting, list)));
-        if lists.iter().map(|list| shares.total(list).count).sum::<usize>() <= QUESTIONS_CAP {
+        if lists.iter().map(|list| shares.total(list).count).sum::<usize>() <= QUESTIONS_CAP * self.allowance(meeting) {
             return None;
         }
         let victims = lists.iter().filter_map(|list| shares.victim(list));
@@ -291,7 +294,7 @@ impl State {
     ) -> Result<Applied, Rejection> {
         self.unless_ended(meeting)?;
         let question = self.question(meeting, id).ok_or(QuestionRejection::NotFound)?;
-        if question.status == QuestionStatus::Dismissed {
+        if matches!(question.status, QuestionStatus::Dismissed | QuestionStatus::Pending) {
             return Err(QuestionRejection::NotFound.into());
         }
         let voter = self.participant(meeting, participant).ok_or(Rejection::ParticipantNotFound)?;

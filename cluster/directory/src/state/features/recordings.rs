@@ -313,6 +313,7 @@ impl State {
         if !is_live(record) {
             return Err(Rejection::MeetingNotLive);
         }
+        self.check_not_backstage(meeting)?;
         self.check_not_encrypted(meeting)?;
         if !record.features.recording_enabled {
             return Err(RecordingRejection::Disabled.into());
@@ -372,6 +373,7 @@ impl State {
         self.note_if_empty(meeting);
         self.copy_consents(&recording);
         self.totals.recordings += 1;
+        self.end_preparation(meeting);
         if is_paused {
             self.pause_recording(recording, true);
         } else {

@@ -68,6 +68,7 @@ impl State {
         if !is_live(record) {
             return Err(Rejection::MeetingNotLive);
         }
+        self.check_not_backstage(meeting)?;
         if record.e2ee {
             return Err(StreamRejection::Encrypted.into());
         }
@@ -102,6 +103,7 @@ impl State {
         if let Some(starter) = new.participant.filter(|id| self.participant(meeting, *id).is_some_and(is_present)) {
             self.put_stream_consent(meeting, starter, true, ConsentSource::Person);
         }
+        self.end_preparation(meeting);
         self.put_stream(stream);
         self.note_if_empty(meeting);
         self.notify(WebhookEvent::StreamStarted, meeting, &EventContent::Stream { stream: new.id, failure: None });

@@ -6,11 +6,15 @@
 #[cfg(test)]
 pub(crate) mod tests;
 
-use crate::format::enum_layout;
-use crate::model::{Meeting, MeetingId, Participant, ParticipantId, Role, Source, StageStatus};
+use crate::format::{enum_layout, struct_layout};
+use crate::model::{
+    Meeting, MeetingId, Participant, ParticipantId, RegistrationMode, Role, Source, StageStatus, WebinarSettings,
+};
 use crate::state::records::participants::is_visible;
 use crate::state::{Applied, Rejection, State};
 
+struct_layout!(WebinarSettings { review_questions, presenters_answer, backstage, registration });
+enum_layout!(RegistrationMode { 0 since 6: Off, 1 since 6: Automatic, 2 since 6: Approval });
 enum_layout!(StageStatus { 0 since 5: Invited, 1 since 5: Accepted });
 
 impl State {

@@ -10,6 +10,7 @@ pub(crate) mod rejection;
 pub(crate) mod slides;
 #[cfg(test)]
 pub(crate) mod tests;
+mod worksheets;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,8 +18,8 @@ use std::sync::Arc;
 use self::slides::NewSlide;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, ElementId, ElementVersion, MeetingId, ParticipantId, RoomId, Slides, Source, StorageQuota, UserId,
-    Whiteboard, WhiteboardElement, WhiteboardId,
+    Author, ElementId, ElementVersion, MeetingId, ParticipantId, RoomId, Slides, Source, StorageQuota, Timestamp,
+    UserId, Whiteboard, WhiteboardElement, WhiteboardId,
 };
 use crate::state::invariant::ensure;
 use crate::state::{
@@ -26,13 +27,16 @@ use crate::state::{
     State, WhiteboardRejection,
 };
 
-/// The maximum number of whiteboards in a meeting.
+/// The maximum number of whiteboards and decks for one date in one room. Before cluster version 6, it counts all.
 pub const WHITEBOARDS_MAX: usize = 20;
+
+/// The maximum number of whiteboards and decks in a meeting: enough for 60 dates with 30 groups each.
+pub const SERIES_WHITEBOARDS_MAX: usize = 2_000;
 
 /// The maximum number of elements on a whiteboard.
 pub const WHITEBOARD_ELEMENTS_MAX: usize = if cfg!(test) { 10 } else { 5_000 };
 
-/// The maximum compressed size of all whiteboard content in a meeting, in bytes.
+/// The maximum compressed size of the whiteboards that are drawn on at one date, in bytes.
 pub const DRAWN_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// The maximum size of a compressed element, in bytes. The record has to fit into one value of the store (32 KiB).
@@ -85,6 +89,7 @@ pub enum WhiteboardCommand {
         creator: Option<ParticipantId>,
         /// The breakout room in which the deck is created.
         room: Option<RoomId>,
+        planned_for: Option<Timestamp>,
     },
     /// Adds the next page to a deck. Has no effect if the deck has that page.
     AddSlide {
@@ -124,7 +129,7 @@ pub struct DrawnElement {
 
 struct_layout!(Whiteboard { id, meeting, name, creator, created_at, annotates, is_shown, room, is_private } since 3 {
     named_by,
-} since 4 { changed_at, hidden_at } since 5 { slides });
+} since 4 { changed_at, hidden_at } since 5 { slides } since 6 { planned_for });
 struct_layout!(ElementVersion { number, nonce });
 struct_layout!(WhiteboardElement { version, author, content, revision } since 3 { editors });
 struct_layout!(DrawnElement { id, version, author, content } since 3 { editors });
@@ -133,7 +138,7 @@ enum_layout!(WhiteboardCommand {
     1 since 2: Update { meeting, whiteboard, name, is_shown, room },
     2 since 2: Delete { meeting, whiteboard },
     3 since 2: Draw { meeting, whiteboard, elements },
-    4 since 5: CreateSlides { meeting, whiteboard, name, creator, room },
+    4 since 5: CreateSlides { meeting, whiteboard, name, creator, room; since 6 planned_for },
     5 since 5: AddSlide { meeting, whiteboard, uploader, slide, quota },
     6 since 5: ShowSlide { meeting, whiteboard, page, presenter, opens },
 });
@@ -211,23 +216,27 @@ impl FeatureCommand for WhiteboardCommand {
                     changed_at: None,
                     hidden_at: None,
                     slides: None,
+                    planned_for: None,
                 })
             }
-            Self::CreateSlides { meeting, whiteboard, name, creator, room } => state.create_whiteboard(Whiteboard {
-                id: *whiteboard,
-                meeting: *meeting,
-                name: name.to_string(),
-                creator: *creator,
-                created_at: state.now,
-                annotates: None,
-                is_shown: false,
-                room: *room,
-                is_private: room.is_some(),
-                named_by: by.cloned(),
-                changed_at: None,
-                hidden_at: None,
-                slides: Some(Arc::new(Slides { owner: by.cloned(), ..Slides::default() })),
-            }),
+            Self::CreateSlides { meeting, whiteboard, name, creator, room, planned_for } => {
+                state.create_whiteboard(Whiteboard {
+                    id: *whiteboard,
+                    meeting: *meeting,
+                    name: name.to_string(),
+                    creator: *creator,
+                    created_at: state.now,
+                    annotates: None,
+                    is_shown: false,
+                    room: *room,
+                    is_private: room.is_some(),
+                    named_by: by.cloned(),
+                    changed_at: None,
+                    hidden_at: None,
+                    slides: Some(Arc::new(Slides { owner: by.cloned(), ..Slides::default() })),
+                    planned_for: *planned_for,
+                })
+            }
             Self::AddSlide { meeting, whiteboard, uploader, slide, quota } => {
                 state.add_slide(*meeting, *whiteboard, *uploader, slide, *quota)
             }
@@ -356,11 +365,25 @@ impl State {
             }
             (new.room, new.is_private) = (room, room.is_some());
         }
-        if self.whiteboards(meeting).count() >= WHITEBOARDS_MAX {
-            return Err(WhiteboardRejection::TooMany.into());
-        }
+        self.check_whiteboard_limits(&new)?;
         self.put_whiteboard(new);
         Ok(Applied::Done)
+    }
+
+    fn check_whiteboard_limits(&self, new: &Whiteboard) -> Result<(), WhiteboardRejection> {
+        let since = self.date_start(new.meeting).filter(|_| new.planned_for.is_none());
+        let is_counted = |one: &&Whiteboard| {
+            self.cluster_version() < 6
+                || (one.planned_for, one.room, one.source()) == (new.planned_for, new.room, None)
+                    && Some(one.created_at) >= since
+        };
+        if self.whiteboards(new.meeting).filter(is_counted).count() >= WHITEBOARDS_MAX {
+            Err(WhiteboardRejection::TooMany)
+        } else if self.whiteboards(new.meeting).count() >= SERIES_WHITEBOARDS_MAX {
+            Err(WhiteboardRejection::TooManyInSeries)
+        } else {
+            Ok(())
+        }
     }
 
     fn update_whiteboard(
@@ -435,6 +458,7 @@ impl State {
             self.put_element(id, &element, None);
         }
         self.delete_images(meeting, id);
+        self.detach_worksheets(meeting, id);
         self.whiteboards.remove(&(meeting, id));
         if self.has_packs() {
             // An erasure deletes a deck without restoring its drawings.
@@ -451,6 +475,7 @@ impl State {
 
     /// Hides all whiteboards of a meeting. They can still be read.
     pub(crate) fn end_whiteboards(&mut self, meeting: MeetingId) {
+        self.delete_blank_worksheets(meeting, None);
         if self.whiteboards(meeting).any(|one| one.is_shown) {
             self.hide_whiteboards(meeting, |_| true);
             self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });

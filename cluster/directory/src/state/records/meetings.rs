@@ -13,6 +13,12 @@ use crate::state::{Rejection, State};
 /// The first cluster version with idle meetings.
 const IDLE_SINCE_VERSION: u8 = 6;
 
+/// After this many occurrences, a series may keep as much more as a single meeting keeps in all.
+const DATES_PER_ALLOWANCE: u32 = 10;
+
+/// Eviction needs a whole list in memory, which bounds [`State::allowance`].
+const ALLOWANCE_MAX: u32 = 10;
+
 impl State {
     /// The record of a resident meeting. [`Self::listed_meeting`] also finds archived ones.
     #[must_use]
@@ -37,6 +43,29 @@ impl State {
             let ended = u32::from(!is_live(record));
             occurrence + ended >= record.occurrence
         })
+    }
+
+    /// Notes that the live occurrence is more than [preparation](Meeting::is_preparation). The revision stays unchanged,
+    /// so that a join never makes a conditional update fail.
+    pub(crate) fn end_preparation(&mut self, id: MeetingId) {
+        if let Some(meeting) = self.meeting(id).filter(|meeting| meeting.is_preparation) {
+            let meeting = Meeting { is_preparation: false, ..meeting.clone() };
+            self.meetings.insert(id, Arc::new(meeting));
+        }
+    }
+
+    /// When the content of the next or live occurrence begins. Limits that hold for each date count from then.
+    pub(crate) fn date_start(&self, id: MeetingId) -> Option<Timestamp> {
+        let meeting = self.meeting(id).filter(|one| self.cluster_version() >= 6 && one.has_several_occurrences())?;
+        meeting.ended_at.or(meeting.started_at)
+    }
+
+    /// The factor for the limits beyond which old entries are evicted. It grows with a series, so that a year of classes
+    /// keeps its first weeks.
+    #[must_use]
+    pub fn allowance(&self, id: MeetingId) -> usize {
+        let dates = self.meeting(id).filter(|_| self.cluster_version() >= 6).map_or(0, |one| one.occurrence);
+        (1 + dates / DATES_PER_ALLOWANCE).min(ALLOWANCE_MAX) as usize
     }
 
     /// Returns the meeting, or an error if it has ended.

@@ -25,8 +25,8 @@ impl State {
         if is_permitted { Ok(()) } else { Err(Rejection::PermissionDenied { permission }) }
     }
 
-    /// Whether a participant has a permission through their role or their place. A breakout room frees only the
-    /// microphone, since the other permissions may be a policy's locks.
+    /// Whether a participant has a permission through their role or their place. A breakout room always frees the
+    /// microphone.
     #[must_use]
     pub fn permits(&self, meeting: &Meeting, one: &Participant, permission: Permission) -> bool {
         let has_accepted = one.stage == Some(StageStatus::Accepted);
@@ -35,12 +35,12 @@ impl State {
                 Permission::Unmute => has_accepted || one.room.is_some() && self.cluster_version() >= 5,
                 Permission::Camera | Permission::JoinUnmuted => has_accepted,
                 Permission::Caption => one.may_caption,
-                Permission::ShareScreen
-                | Permission::Chat
+                Permission::ShareScreen => one.room.is_some() && meeting.breakout_permissions.share_screen,
+                Permission::Draw => one.room.is_some() && meeting.breakout_permissions.draw,
+                Permission::Chat
                 | Permission::Rename
                 | Permission::React
                 | Permission::ShareFiles
-                | Permission::Draw
                 | Permission::SeeAttendees
                 | Permission::Ask
                 | Permission::AskAnonymously => false,

@@ -21,7 +21,7 @@ pub struct Absentee<'s> {
 
 impl State {
     /// The invitees who are not among the `attendees` of an occurrence, although they were invited before its end.
-    /// The list is empty if the attendees are no longer stored.
+    /// The list is empty for a preparation, and if the attendees are no longer stored.
     #[must_use]
     pub fn absentees<'s>(
         &'s self,
@@ -29,7 +29,7 @@ impl State {
         held: &HeldOccurrence,
         attendees: &[Attendee],
     ) -> Vec<Absentee<'s>> {
-        if attendees.is_empty() && held.people > 0 {
+        if held.is_preparation || attendees.is_empty() && held.people > 0 {
             return Vec::new();
         }
         let attended: BTreeSet<ParticipantId> = attendees.iter().map(|one| one.participant).collect();

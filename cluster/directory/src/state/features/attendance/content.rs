@@ -30,7 +30,7 @@ pub(crate) const CONTENT: Declaration = Declaration {
         is_due: |state, past| state.attendees.prefixed(&past.series.id, None).next().is_some(),
         copy: |state, past, rows| rows.attendees.copy_prefixed(&state.attendees, &past.series.id),
         count: |rows| rows.attendees.values().map(|row| row.len()).sum(),
-        is_over: |archived| archived.entries > ATTENDEES_MAX,
+        is_over: |archived| archived.entries > ATTENDEES_MAX * archived.allowance,
         erase: |state, missed| missed.participant.iter().for_each(|one| erase(state, one)),
         details: Details { add: Some(add_segment), ..Details::NONE },
     }),

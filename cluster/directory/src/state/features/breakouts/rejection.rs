@@ -13,6 +13,12 @@ pub enum BreakoutRejection {
     /// The meeting has the maximum number of breakout rooms.
     #[error("meeting has too many breakout rooms")]
     TooMany,
+    #[error("no groups are prepared for this date")]
+    NoPlan,
+    #[error("meeting has groups for too many dates")]
+    TooManyPlans,
+    #[error("breakout rooms are open")]
+    Open,
     /// The settings don't let the participant enter this room or return to the main room.
     #[error("participant may not enter this room")]
     NotAllowed,
@@ -28,4 +34,7 @@ enum_layout!(BreakoutRejection {
     69 since 2: TooMany,
     70 since 2: NotAllowed,
     71 since 2: NotInRoom,
+    563 since 6: NoPlan,
+    564 since 6: TooManyPlans,
+    565 since 6: Open,
 });

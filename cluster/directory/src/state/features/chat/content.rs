@@ -56,7 +56,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
                 }
             },
             count: |rows| rows.chat.len(),
-            is_over: |archived| archived.entries > MESSAGES_CAP || archived.bytes > BYTES_CAP as u64,
+            is_over: |archived| {
+                archived.entries > MESSAGES_CAP * archived.allowance
+                    || archived.bytes > (BYTES_CAP * archived.allowance) as u64
+            },
             erase: |state, missed| {
                 missed.participant.iter().for_each(|one| state.erase_messages_of(one.meeting, one.id, missed.was_live));
             },

@@ -83,7 +83,7 @@ impl State {
     /// After a segment was restored, evicts messages without files until their lists are within the limits.
     pub(super) fn trim_chat(&mut self, meeting: MeetingId) {
         for list in [PUBLIC, PRIVATE].map(|list| (meeting, list)) {
-            while is_over(self.index.shares.total(&list), 1)
+            while is_over(self.index.shares.total(&list), self.allowance(meeting))
                 && let Some(sequence) = self.index.shares.victim(&list).and_then(|one| u64::try_from(one.entry).ok())
             {
                 self.remove_message(meeting, sequence);
@@ -98,14 +98,15 @@ impl State {
             return is_over(Size { count, bytes }, 1).then_some(oldest);
         }
         let list = (meeting, list_of(written));
-        if !is_over(self.index.shares.total(&list), 1) {
+        let allowance = self.allowance(meeting);
+        if !is_over(self.index.shares.total(&list), allowance) {
             return None;
         }
         let victim = self.index.shares.victim(&list)?;
         let is_own = victim.writer == written.participant.uuid().as_u128();
         let sequence = u64::try_from(victim.entry).ok()?;
         // Don't evict the message that was just added, unless the list has grown to more than twice its limit.
-        let is_spared = sequence == self.revision && !is_over(self.index.shares.total(&list), 2);
+        let is_spared = sequence == self.revision && !is_over(self.index.shares.total(&list), 2 * allowance);
         (!is_spared && (is_own || written.files.is_empty())).then_some(sequence)
     }
 }

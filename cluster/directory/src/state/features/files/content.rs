@@ -119,7 +119,8 @@ impl State {
 
     /// The segments that can have slides or images of a whiteboard. One that is newer than they are needs none.
     pub(crate) fn segment_of_images(&self, series: MeetingId, id: WhiteboardId) -> Option<SegmentKind> {
-        let created_at = self.whiteboard(series, id)?.created_at;
+        let owner = self.whiteboard(series, id)?.source().map_or(id, |(deck, _)| deck);
+        let created_at = self.whiteboard(series, owner)?.created_at;
         self.has_archived_from(series, SegmentKind::Files, created_at).then_some(SegmentKind::Files)
     }
 
@@ -135,7 +136,7 @@ impl State {
         if !self.has_archived(series, SegmentKind::Files) {
             let lacks_pages = |deck: &&Whiteboard| {
                 let mut pages = 1..=deck.slides.as_ref().map_or(0, |slides| slides.ready);
-                pages.any(|page| self.slide(deck, page, SlideSize::Small).is_none())
+                deck.source().is_none() && pages.any(|page| self.slide(deck, page, SlideSize::Small).is_none())
             };
             let lost: Vec<WhiteboardId> = self.whiteboards(series).filter(lacks_pages).map(|deck| deck.id).collect();
             lost.into_iter().for_each(|id| self.remove_whiteboard(series, id));

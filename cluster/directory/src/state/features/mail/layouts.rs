@@ -11,6 +11,7 @@ enum_layout!(MailKind {
     4 since 2: Webhook { webhook, problem },
     5 since 3: PasswordReset { user, password_revision },
     10 since 3: AccountInvitation { invitation },
+    11 since 6: Confirmation { name },
 });
 enum_layout!(WebhookProblem { 0 since 2: Failing { since }, 1 since 2: ReceiverGone, 2 since 2: CreatorRemoved });
 enum_layout!(MailStatus { 0: Waiting { until }, 1: Sent, 2: Failed });

@@ -49,6 +49,14 @@ impl State {
             .filter(move |mail| mail.meeting == meeting)
     }
 
+    /// The tenant's emails to an address, which is in lower case.
+    pub(crate) fn mails_to<'s>(&'s self, tenant: &'s TenantId, address: &'s str) -> impl Iterator<Item = &'s Mail> {
+        let found = self.index.lookup.find(&Term::MailsTo(tenant, address.into())).map(MailId::from_uuid);
+        found
+            .filter_map(|id| self.mail(id))
+            .filter(move |mail| mail.tenant == *tenant && mail.address.to_lowercase() == address)
+    }
+
     /// The tenant's emails that may be addressed to one of `addresses` (lower case) or sent by `user`, oldest first.
     pub(crate) fn mails_with<'s>(
         &'s self,

@@ -83,4 +83,4 @@ struct_layout!(Meeting {
     chat_history,
     recording_access,
     revoked_links,
-} since 6 { idle });
+} since 6 { idle, webinar, breakout_permissions, is_preparation });

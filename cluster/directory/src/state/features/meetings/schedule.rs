@@ -29,6 +29,8 @@ pub enum ScheduleCommand {
     MarkDormant { meeting: MeetingId },
     /// Deletes a deserted meeting for retention, unless it was used after `since`. This also works while it is archived.
     DeleteDeserted { meeting: MeetingId, since: Timestamp },
+    /// Ends the backstage, which lets the attendees in. Succeeds without effect if the meeting is live already.
+    GoLive { meeting: MeetingId },
 }
 
 enum_layout!(ScheduleCommand {
@@ -39,6 +41,7 @@ enum_layout!(ScheduleCommand {
     4 since 5: ClearDeserted { meeting, ends },
     5 since 6: MarkDormant { meeting },
     6 since 6: DeleteDeserted { meeting, since },
+    7 since 6: GoLive { meeting },
 });
 
 impl ScheduleCommand {
@@ -49,6 +52,7 @@ impl ScheduleCommand {
         | Self::ClearDeserted { meeting, .. }
         | Self::MarkDormant { meeting }
         | Self::DeleteDeserted { meeting, .. }
+        | Self::GoLive { meeting }
         | Self::Reopen { meeting }) = self;
         *meeting
     }
@@ -69,6 +73,7 @@ impl FeatureCommand for ScheduleCommand {
                 Properties::audited_in("meeting.end_deserted", *meeting).frees_space()
             }
             Self::Reopen { meeting } => Properties::audited_in("meeting.reopen", *meeting),
+            Self::GoLive { meeting } => Properties::audited_in("meeting.go_live", *meeting),
         }
     }
 
@@ -96,6 +101,7 @@ impl FeatureCommand for ScheduleCommand {
                 Ok(Applied::Done)
             }
             Self::ClearDeserted { ends, .. } => state.clear_deserted(id, *ends),
+            Self::GoLive { .. } => state.go_live(id),
             Self::MarkDormant { .. } => state.mark_dormant(id),
             Self::DeleteDeserted { since, .. } => state.delete_deserted(id, *since),
             Self::Reopen { .. } => {

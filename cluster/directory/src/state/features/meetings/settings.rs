@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ChatHistory, Features, Meeting, MeetingId, MeetingType, Permission, PrivateChat, RecordingAccess, RecordingConfig,
-    Recurrence, RoomId, TenantId, Timestamp, UserId,
+    BreakoutPermissions, ChatHistory, Features, Meeting, MeetingId, MeetingType, Permission, PrivateChat,
+    RecordingAccess, RecordingConfig, Recurrence, RoomId, TenantId, Timestamp, UserId, WebinarSettings,
 };
 use crate::state::{Rejection, State};
 
@@ -49,6 +49,8 @@ pub struct NewMeeting {
     pub recording: RecordingConfig,
     pub recording_access: RecordingAccess,
     pub recurrence: Option<Recurrence>,
+    pub webinar: WebinarSettings,
+    pub breakout_permissions: BreakoutPermissions,
     /// See [`Self::measured`].
     pub long: bool,
 }
@@ -90,6 +92,8 @@ impl NewMeeting {
             recording: RecordingConfig::default(),
             recording_access: RecordingAccess::default(),
             recurrence: None,
+            webinar: WebinarSettings::default(),
+            breakout_permissions: BreakoutPermissions::default(),
             long: false,
         }
     }
@@ -128,6 +132,8 @@ pub struct MeetingPatch {
     pub recording: Option<RecordingConfig>,
     pub recording_access: Option<RecordingAccess>,
     pub recurrence: Option<Recurrence>,
+    pub webinar: Option<WebinarSettings>,
+    pub breakout_permissions: Option<BreakoutPermissions>,
     /// Revokes the invitation link that bypasses the password.
     pub revokes_link: bool,
     /// See [`State::check_change_by_acting_host`].
@@ -180,7 +186,10 @@ struct_layout!(NewMeeting {
     features,
     recording,
     recurrence,
-} since 2 { long, denied } since 3 { e2ee } since 4 { private_chat, chat_history, recording_access });
+} since 2 { long, denied } since 3 { e2ee } since 4 { private_chat, chat_history, recording_access } since 6 {
+    webinar,
+    breakout_permissions,
+});
 struct_layout!(MeetingPatch {
     name,
     description,
@@ -203,7 +212,7 @@ struct_layout!(MeetingPatch {
     chat_history,
     recording_access,
     revokes_link,
-} since 5 { is_by_acting_host });
+} since 5 { is_by_acting_host } since 6 { webinar, breakout_permissions });
 enum_layout!(OptionalField { 0: StartTime, 1: EndTime, 2: Recurrence });
 
 pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
@@ -229,6 +238,8 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
         recording,
         recording_access,
         recurrence,
+        webinar,
+        breakout_permissions,
         revokes_link,
         removed,
         is_by_acting_host: _,
@@ -253,6 +264,8 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
     set(&mut meeting.guests_allowed, guests_allowed);
     set(&mut meeting.locked, locked);
     set(&mut meeting.e2ee, e2ee);
+    set(&mut meeting.webinar, webinar);
+    set(&mut meeting.breakout_permissions, breakout_permissions);
     set(&mut meeting.recurrence, recurrence.map(Some));
     meeting.revoked_links = meeting.revoked_links.wrapping_add(revokes_link.into());
     for (permission, is_granted) in permissions {

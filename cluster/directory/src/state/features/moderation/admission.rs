@@ -1,6 +1,6 @@
 //! Judges people again who have joined but are not in the call yet, when the rules for entering change.
 
-use crate::model::{Meeting, MeetingId, Participant, ParticipantStatus};
+use crate::model::{Meeting, MeetingId, Participant, ParticipantStatus, RegistrationMode};
 use crate::state::State;
 
 impl State {
@@ -9,7 +9,14 @@ impl State {
         let Some(now) = self.meeting(before.id) else { return };
         let is_current = self.cluster_version() >= 5;
         let barriers = |of: &Meeting| {
-            [of.locked, of.require_host_approval, of.waiting_room_enabled, is_current && !of.guests_allowed]
+            let has_registration = of.webinar.registration != RegistrationMode::Off;
+            [
+                of.locked,
+                of.require_host_approval,
+                of.waiting_room_enabled,
+                is_current && !of.guests_allowed,
+                has_registration,
+            ]
         };
         let has_more = |one, other| barriers(one).into_iter().zip(barriers(other)).any(|(one, other)| one && !other);
         let (is_stricter, is_looser) = (has_more(now, before), has_more(before, now) || now.invited != before.invited);

@@ -27,6 +27,9 @@ impl State {
         if !self.is_current(node, node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
+        if size > 0 {
+            self.end_preparation(meeting);
+        }
         self.set_audience_size(node, meeting, size);
         Ok(Applied::Done)
     }

@@ -117,6 +117,9 @@ impl State {
         let leads = participant.role.can_moderate();
         let standing = Standing::of_record(self, record, &participant, email);
         let is_new = !is_second && !standing.is_welcome();
+        if device.owner.is_none() {
+            standing.check_registration()?;
+        }
         // The proposer may not have seen the change that makes admission necessary.
         let waits = match &device.owner {
             _ if self.cluster_version() < 5 => waits,

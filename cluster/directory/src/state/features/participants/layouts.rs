@@ -94,4 +94,4 @@ struct_layout!(Participant {
     reverts_to,
     is_erased,
     blocked_as,
-} since 4 { sent_to_wait_in, departure } since 5 { lapsed_at, may_use_camera, stage, link });
+} since 4 { sent_to_wait_in, departure } since 5 { lapsed_at, may_use_camera, stage, link } since 6 { registered_at });

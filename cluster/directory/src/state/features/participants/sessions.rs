@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::model::{
-    Features, LiveKitClient, LostSession, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus,
+    Features, LiveKitClient, LostSession, Meeting, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus,
     PublishedTrack, Role, Session, SessionId, Source, SourceType,
 };
 use crate::state::index::is_live;
@@ -27,6 +27,7 @@ impl State {
         }
         let participant = self.participants.get(&(meeting, id)).ok_or(Rejection::ParticipantNotFound)?;
         self.place_of(participant).check_connection()?;
+        self.check_live_for(record, participant)?;
         if !self.is_current(node, node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
@@ -94,6 +95,7 @@ impl State {
             None => return Err(Rejection::NotConnected),
         }
         admission?;
+        self.check_live_for(record, participant)?;
         if !self.is_current(session.node, session.node_epoch) {
             return Err(Rejection::NodeNotCurrent);
         }
@@ -112,6 +114,7 @@ impl State {
         let (meeting, id) = (participant.meeting, participant.id);
         let arrives = !is_visible(&participant);
         if arrives {
+            self.note_audience(&participant);
             self.record_return(&mut participant);
             self.record_absence(&participant);
             self.use_reservation(meeting, session.node);
@@ -148,6 +151,19 @@ impl State {
             self.ensure_host(meeting);
         }
         self.raise_peak(meeting);
+    }
+
+    /// Ends the preparation when somebody arrives who is neither a host nor backstage.
+    fn note_audience(&mut self, one: &Participant) {
+        let is_audience = |meeting: &Meeting| {
+            meeting.is_preparation
+                && !one.assigned_role().can_moderate()
+                && !self.is_hosts_device(meeting, one)
+                && !self.is_backstage(meeting.id)
+        };
+        if self.meeting(one.meeting).is_some_and(is_audience) {
+            self.end_preparation(one.meeting);
+        }
     }
 
     pub(crate) fn close_session(

@@ -91,12 +91,26 @@ impl State {
         if self.policy(tenant).is_none() {
             return Ok(());
         }
-        let has_outsider = named.iter().any(|name| !invited.contains(name) && self.is_outsider(tenant, name));
-        if has_outsider && !self.has_right(tenant, by, Right::InviteOutsiders) {
-            return Err(PolicyRejection::AuthorLacks { right: Right::InviteOutsiders });
-        }
+        self.check_invitees(tenant, by, named, invited)?;
         let may_host = |name: &String| self.invitee_may_host(tenant, name.parse().ok().as_ref(), Some(name));
         named.iter().all(may_host).then_some(()).ok_or(PolicyRejection::CannotHost)
+    }
+
+    /// Like [`Self::check_co_hosts`], for people who are not to host.
+    ///
+    /// # Errors
+    /// Why the policy would reject their invitation.
+    pub fn check_invitees(
+        &self,
+        tenant: &TenantId,
+        by: Option<&UserId>,
+        named: &[String],
+        invited: &[String],
+    ) -> Result<(), PolicyRejection> {
+        let has_outsider = || named.iter().any(|name| !invited.contains(name) && self.is_outsider(tenant, name));
+        let is_refused =
+            self.policy(tenant).is_some() && has_outsider() && !self.has_right(tenant, by, Right::InviteOutsiders);
+        if is_refused { Err(PolicyRejection::AuthorLacks { right: Right::InviteOutsiders }) } else { Ok(()) }
     }
 }
 

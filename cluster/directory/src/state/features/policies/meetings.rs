@@ -4,9 +4,9 @@
 //! settings that are in force, and readers need not know about policies.
 
 use crate::model::{
-    AttendeePermissions, Features, Meeting, MeetingDefaults, MeetingId, MeetingStatus, MeetingType, Participant,
-    Permission, Policy, Recording, RecordingAccess, RecordingConfig, RecordingShare, Right, Role, TenantId, UserId,
-    UserKind,
+    AttendeePermissions, BreakoutPermissions, Features, Meeting, MeetingDefaults, MeetingId, MeetingStatus,
+    MeetingType, Participant, Permission, Policy, Recording, RecordingAccess, RecordingConfig, RecordingShare, Right,
+    Role, TenantId, UserId, UserKind,
 };
 use crate::state::features::HOOKS;
 use crate::state::features::moderation::hosts::leads;
@@ -55,6 +55,11 @@ impl State {
             features: Features { recording_enabled: values.recording_enabled, ..new.features },
             ..new
         }
+    }
+
+    /// The permissions of breakout rooms without those that the policy locks.
+    pub(crate) fn unlocked(&self, tenant: &TenantId, wanted: BreakoutPermissions) -> BreakoutPermissions {
+        self.policy(tenant).map_or(wanted, |policy| wanted.within(policy.limits().attendee_permissions))
     }
 
     /// What those who attended may do with a recording. The lock is applied here too, because a change of the policy does
@@ -152,7 +157,8 @@ impl State {
         let current = MeetingDefaults::of(meeting);
         let values = current.within(compatible(self.fitted(tenant, creator, limits), meeting.e2ee));
         let auto_record = meeting.recording.auto_record && self.creator_has_right(tenant, creator, Right::Record);
-        if values == current && auto_record == meeting.recording.auto_record {
+        let keeps_groups = self.unlocked(tenant, meeting.breakout_permissions) == meeting.breakout_permissions;
+        if values == current && auto_record == meeting.recording.auto_record && keeps_groups {
             return;
         }
         let patch = MeetingPatch {

@@ -20,9 +20,11 @@ pub enum PollRejection {
     /// The choices don't match the options and the kind of the poll.
     #[error("these options can't be chosen")]
     VoteInvalid,
-    /// The meeting has the maximum number of polls.
+    /// The date has the maximum number of polls.
     #[error("meeting has too many polls")]
     TooMany,
+    #[error("series has too many polls")]
+    TooManyInSeries,
 }
 
 enum_layout!(PollRejection {
@@ -33,4 +35,5 @@ enum_layout!(PollRejection {
     49 since 2: Invalid,
     50 since 2: VoteInvalid,
     51 since 2: TooMany,
+    561 since 6: TooManyInSeries,
 });

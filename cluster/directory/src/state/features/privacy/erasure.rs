@@ -91,6 +91,7 @@ impl State {
             || self.participants_of(identity).next().is_some()
             || self.meetings_naming_person(identity).into_iter().filter_map(|id| self.meeting(id)).any(invites)
             || self.mails_of(identity).next().is_some()
+            || self.registration_requests_of(identity).next().is_some()
             || identity.addresses.iter().any(awaits_account)
             || self.archives_of(identity).next().is_some()
     }
@@ -160,7 +161,9 @@ impl State {
         for record in &records {
             self.anonymise_participant(record, identity.blocked_as(record, pseudonyms));
         }
-        for meeting in self.meetings_naming_person(&identity).into_iter().chain(records.iter().map(|one| one.meeting)) {
+        let requested: Vec<MeetingId> = self.registration_requests_of(&identity).map(|(meeting, _)| meeting).collect();
+        let joined = records.iter().map(|one| one.meeting);
+        for meeting in self.meetings_naming_person(&identity).into_iter().chain(joined).chain(requested) {
             declarations().for_each(|kind| (kind.erasure.author)(self, meeting, &identity));
         }
         let separate =
@@ -257,6 +260,7 @@ impl State {
                 device: Device::default(),
                 role: Role::Attendee,
                 link: None,
+                registered_at: None,
                 revoked: Vec::new(),
                 is_erased: self.cluster_version() >= 3,
                 blocked_as,

@@ -76,12 +76,13 @@ impl State {
         self.participants(series.id).filter(|one| self.is_former(series, one)).map(with_end).collect()
     }
 
-    /// Whether a participant has left and has no standing in the series: they are neither invited, blocked nor a host.
+    /// Whether a participant has left and has no standing in the series: they are not invited, registered, blocked or a host.
     fn is_former(&self, series: &Meeting, one: &Participant) -> bool {
         matches!(one.status, ParticipantStatus::Left | ParticipantStatus::Removed)
             && one.wait.is_none()
             && !one.assigned_role().can_moderate()
             && one.user.as_ref() != Some(&series.creator)
+            && one.registered_at.is_none()
             && !series.invites(one.user.as_ref(), one.email.as_deref())
             && !self.index.blocked.contains(&(series.id, one.id))
     }

@@ -37,7 +37,7 @@ pub(crate) const CONTENT: Declaration = Declaration {
             }
         },
         count: |rows| rows.questions.len(),
-        is_over: |archived| archived.entries > QUESTIONS_CAP,
+        is_over: |archived| archived.entries > QUESTIONS_CAP * archived.allowance,
         erase: |state, missed| missed.participant.iter().for_each(|one| erase(state, one)),
         details: Details::NONE,
     }),
@@ -59,14 +59,20 @@ pub(crate) const CONTENT: Declaration = Declaration {
     check: |_| Ok(()),
 };
 
-/// Only those who manage a question see it once it is dismissed.
+/// Only those who manage a question see it once it is dismissed. While it is pending, its asker does too.
 impl Readable for Question {
     const READERS: Action = Action::TakePart;
 
     fn filter<'a>(state: &'a State, viewer: &'a Viewer) -> impl Fn(&Self) -> bool + 'a {
         |one| {
-            viewer.periods.contain(one.asked_at)
-                && (one.status != QuestionStatus::Dismissed || viewer.manages(state, one.occurrence))
+            let is_readable = match one.status {
+                QuestionStatus::Open | QuestionStatus::Answered => true,
+                QuestionStatus::Dismissed => false,
+                QuestionStatus::Pending => {
+                    viewer.participant.is_some() && viewer.participant == one.participant.or(one.anonymous_asker)
+                }
+            };
+            viewer.periods.contain(one.asked_at) && (is_readable || viewer.manages(state, one.occurrence))
         }
     }
 }

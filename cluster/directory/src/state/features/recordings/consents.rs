@@ -131,8 +131,10 @@ impl State {
     /// meeting starts.
     #[must_use]
     pub fn needs_consent(&self, meeting: MeetingId) -> bool {
-        let will_record =
-            |record: &Meeting| record.recording.auto_record && record.features.recording_enabled && !is_live(record);
+        let will_record = |record: &Meeting| {
+            let is_to_come = || !is_live(record) || self.is_backstage(meeting);
+            record.recording.auto_record && record.features.recording_enabled && is_to_come()
+        };
         // Version 1 has neither recordings nor consents.
         let will_be_recorded = || self.cluster_version() >= 2 && self.unless_ended(meeting).is_ok_and(will_record);
         self.running_recordings_of(meeting).next().is_some()

@@ -78,7 +78,9 @@ impl Readable for Whiteboard {
             let is_known = one.is_shown && viewer.periods.are_ongoing()
                 || knows_since(one.created_at)
                 || one.hidden_at.is_some_and(knows_since);
+            let mut earlier = one.slides.iter().flat_map(|slides| slides.earlier.values().copied());
             is_known && state.is_whiteboard_visible_to(one, viewer.participant, viewer.is_host)
+                || earlier.any(knows_since)
         }
     }
 }

@@ -41,9 +41,13 @@ impl State {
         self.index.whiteboard_sizes.get(&whiteboard).copied().unwrap_or_default()
     }
 
-    /// The compressed size of all whiteboard content in a meeting, in bytes.
+    /// The compressed size of the whiteboards that count towards [`DRAWN_BYTES_MAX`], in bytes.
     #[must_use]
     pub fn drawn_bytes(&self, meeting: MeetingId) -> usize {
+        if let Some(since) = self.date_start(meeting) {
+            let used = self.whiteboards(meeting).filter(|one| one.changed_at >= Some(since));
+            return used.map(|one| self.whiteboard_size(one.id).bytes).sum();
+        }
         let resident: usize = self.whiteboards(meeting).map(|one| self.whiteboard_size(one.id).bytes).sum();
         resident.saturating_add(self.archived_entries(meeting, ContentKind::Whiteboards))
     }

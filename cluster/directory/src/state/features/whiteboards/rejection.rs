@@ -8,9 +8,11 @@ pub enum WhiteboardRejection {
     NotFound,
     #[error("whiteboards are off in this meeting")]
     Disabled,
-    /// The meeting has the maximum number of whiteboards.
+    /// The room has, for this date, the maximum number of whiteboards.
     #[error("meeting has too many whiteboards")]
     TooMany,
+    #[error("series has too many whiteboards")]
+    TooManyInSeries,
     /// The participant whose screen should be annotated is not sharing it.
     #[error("participant is not sharing a screen")]
     ScreenNotShared,
@@ -37,4 +39,5 @@ enum_layout!(WhiteboardRejection {
     482 since 5: NoSuchPage,
     483 since 5: NotShown,
     484 since 5: OutOfOrder,
+    562 since 6: TooManyInSeries,
 });

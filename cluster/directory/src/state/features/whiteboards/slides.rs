@@ -1,7 +1,8 @@
 //! Slides: whiteboards with pages under their drawings. `api/adr/0030-slides.md` gives the reasons.
 //!
 //! Pages are added in order and never change. Those who may present can read all of them; everyone else can read only
-//! those that have been shown to them in the occurrence that last used the deck: see [`State::is_page_visible_to`].
+//! those that have been shown to them in the occurrence that last used the deck, or in an earlier one of a series that
+//! they may read: see [`Viewer::sees_page`].
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -13,16 +14,16 @@ use uuid::Uuid;
 use super::shown_in;
 use crate::format::struct_layout;
 use crate::model::{
-    File, FileInfo, MeetingId, Participant, ParticipantId, ParticipantStatus, Permission, Role, SLIDE_SIDE,
-    SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, StoredObject, Timestamp, Whiteboard,
-    WhiteboardId, slide_file,
+    File, FileInfo, MeetingId, MeetingType, Participant, ParticipantId, ParticipantStatus, Permission, Role,
+    SLIDE_SIDE, SLIDE_TEXT_MAX, SLIDES_MAX, Slide, SlideSize, Slides, StorageQuota, StoredObject, Timestamp,
+    Whiteboard, WhiteboardId, slide_file,
 };
 use crate::state::index::is_live;
 use crate::state::invariant::ensure;
 use crate::state::objects::ContentOf;
 use crate::state::records::participants::is_visible;
 use crate::state::{
-    Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, SegmentKind, State, WhiteboardRejection,
+    Applied, EventKind, MEDIA_TYPE_MAX, MeetingList, Rejection, SegmentKind, State, Viewer, WhiteboardRejection,
 };
 
 /// An upload announces only every this many pages, since each announcement wakes all sessions of the meeting.
@@ -44,7 +45,7 @@ pub struct NewSlide {
     pub large: Arc<StoredObject>,
 }
 
-struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased } since 6 { rooms });
+struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased } since 6 { rooms, earlier, source });
 struct_layout!(Slide { width, height, text });
 struct_layout!(NewSlide { page, pages, slide, media_type, small, large });
 
@@ -61,6 +62,16 @@ impl NewSlide {
     }
 }
 
+impl Viewer {
+    /// Whether the viewer may read a page of a deck that they see.
+    #[must_use]
+    pub fn sees_page(&self, state: &State, deck: &Whiteboard, page: u16) -> bool {
+        let earlier = deck.slides.as_ref().and_then(|slides| slides.earlier.get(&page));
+        state.is_page_visible_to(deck, page, self.participant, self.is_host)
+            || earlier.is_some_and(|at| self.periods.contain(*at))
+    }
+}
+
 impl State {
     /// Whether a participant may read all pages of a deck, add pages, show it and turn it. Being acting host is not enough.
     #[must_use]
@@ -71,8 +82,14 @@ impl State {
                 Role::Presenter => is_visible(one),
                 Role::Attendee => false,
             };
+            let is_of_group = || {
+                let may_read = || self.is_page_shown_to(deck, 1, Some(who));
+                deck.source().is_some() && one.room.is_some() && one.room == deck.room && may_read()
+            };
             check_admitted(one).is_ok()
-                && (has_role || deck.creator == Some(who) && self.check_presenting(deck.meeting, who).is_ok())
+                && (has_role
+                    || is_of_group()
+                    || deck.creator == Some(who) && self.check_presenting(deck.meeting, who).is_ok())
         })
     }
 
@@ -87,21 +104,24 @@ impl State {
         reader: Option<ParticipantId>,
         is_host: bool,
     ) -> bool {
+        is_host || self.is_page_shown_to(deck, page, reader) || reader.is_some_and(|one| self.may_present(deck, one))
+    }
+
+    fn is_page_shown_to(&self, deck: &Whiteboard, page: u16, reader: Option<ParticipantId>) -> bool {
         // A series keeps its rooms, so a visit can be from an earlier occurrence.
         let has_been_in = |room, since| {
             let mut visits = reader.into_iter().flat_map(|reader| self.room_visits_of(deck.meeting, reader));
             visits.any(|visit| visit.room == room && visit.left_at.is_none_or(|left| left >= since))
         };
-        is_host
-            || deck.slides.as_ref().is_some_and(|slides| slides.was_shown(page, has_been_in))
-            || reader.is_some_and(|reader| self.may_present(deck, reader))
+        deck.slides.as_ref().is_some_and(|slides| slides.was_shown(page, has_been_in))
     }
 
     /// One image of a page, with the object that holds it.
     #[must_use]
     pub fn slide(&self, deck: &Whiteboard, page: u16, size: SlideSize) -> Option<(&File, &Slide, &StoredObject)> {
-        let id = slide_file(deck.id, page, size);
-        let file = self.file(deck.meeting, id).filter(|file| file.whiteboard == Some(deck.id))?;
+        let (owner, page) = deck.source().filter(|_| page == 1).unwrap_or((deck.id, page));
+        let file =
+            self.file(deck.meeting, slide_file(owner, page, size)).filter(|file| file.whiteboard == Some(owner))?;
         Some((file, file.slide.as_deref()?, self.object_of(file)?))
     }
 
@@ -211,6 +231,9 @@ impl State {
         }
         let mut slides = Slides { page, presenter: presenter.map(|one| one.id), ..slides.clone() };
         if !continues {
+            if let Some(end) = self.end_in_earlier_occurrence(old) {
+                slides.keep_shown(end);
+            }
             slides.clear_audience();
         }
         let audience = room.filter(|_| self.cluster_version() >= PAGES_PER_ROOM_SINCE);
@@ -233,14 +256,38 @@ impl State {
         })
     }
 
+    /// When a deck was hidden, if that was in an earlier occurrence of a series.
+    fn end_in_earlier_occurrence(&self, deck: &Whiteboard) -> Option<Timestamp> {
+        let is_series = self.meeting(deck.meeting)?.meeting_type == MeetingType::Recurring;
+        let since = self.date_start(deck.meeting).filter(|_| is_series && !deck.is_shown)?;
+        deck.hidden_at.filter(|at| *at <= since)
+    }
+
+    /// Makes the pages that were shown backstage private again, except the one that is on the stage.
+    pub(crate) fn keep_only_current_pages(&mut self, meeting: MeetingId) {
+        let shown = self.whiteboards(meeting).filter(|deck| deck.is_shown).filter_map(|deck| {
+            let mut slides = Slides::clone(deck.slides.as_deref()?);
+            slides.clear_audience();
+            slides.show(slides.page, deck.room, self.now);
+            Some(with_slides(deck, slides))
+        });
+        shown.collect::<Vec<Whiteboard>>().into_iter().for_each(|deck| self.put_whiteboard(deck));
+    }
+
     /// Treats the decks that were hidden after `since` as never shown, because that was only a trial.
     pub(crate) fn reset_rehearsed_decks(&mut self, meeting: MeetingId, since: Option<Timestamp>) {
+        // The room got its home at the start or the end that `since` is the time of.
+        let start = self.meeting(meeting).and_then(|record| self.room(record.room)).map_or(0, |room| room.home_epoch);
         let rehearsed = self.whiteboards(meeting).filter(|deck| !deck.is_shown && deck.hidden_at > since);
         let reset = rehearsed.filter_map(|deck| {
             let slides = deck.slides.as_deref().filter(|slides| slides.page > 0)?;
             let mut slides = Slides { page: 0, presenter: None, ..slides.clone() };
             slides.clear_audience();
-            Some(with_slides(deck, slides))
+            // A deck with a later change is hidden from those who only know it from an earlier date.
+            let is_drawn = self.elements_since(deck.id, start).next().is_some();
+            let used_at = slides.earlier.values().max().copied().filter(|_| !is_drawn);
+            let (changed_at, hidden_at) = (used_at.or(deck.changed_at), used_at.or(deck.hidden_at));
+            Some(Whiteboard { changed_at, hidden_at, ..with_slides(deck, slides) })
         });
         reset.collect::<Vec<Whiteboard>>().into_iter().for_each(|deck| self.put_whiteboard(deck));
     }

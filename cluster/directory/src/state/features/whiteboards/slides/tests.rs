@@ -15,7 +15,14 @@ const fn deck_in(m: u128) -> WhiteboardId {
 
 fn create(m: u128, creator: Option<u128>) -> Command {
     let (meeting, name, creator) = (meeting(m), "Lecture".into(), creator.map(person));
-    Command::Whiteboard(WhiteboardCommand::CreateSlides { meeting, whiteboard: deck_in(m), name, creator, room: None })
+    Command::Whiteboard(WhiteboardCommand::CreateSlides {
+        meeting,
+        whiteboard: deck_in(m),
+        name,
+        creator,
+        room: None,
+        planned_for: None,
+    })
 }
 
 fn page(page: u16, pages: u16) -> NewSlide {

@@ -1,0 +1,130 @@
+//! The backstage: attendees wait, and never get anything of it.
+
+use plenary_directory::directory::Directory as _;
+use plenary_directory::model::ParticipantStatus;
+use serde_json::{Value, json};
+
+use crate::support::campus::text;
+use crate::support::lesson::Lesson;
+use crate::support::offer;
+
+const LISTS: [&str; 9] = [
+    "/chat",
+    "/chat/export",
+    "/polls",
+    "/questions",
+    "/captions",
+    "/whiteboards",
+    "/files",
+    "/participants",
+    "/recordings",
+];
+
+/// A webinar with an invited attendee, in which the host and a panellist have rehearsed. Also returns its deck.
+async fn rehearsed() -> (Lesson, String) {
+    let lesson = Lesson::new(json!({
+        "webinar": {"backstage": true}, "presenters": ["pat"], "recording_config": {"auto_record": true},
+        "attendee_permissions": {"see_attendees": false, "unmute": false},
+    }))
+    .await;
+    lesson.host("POST", "/participants", json!({"participants": ["kim"]})).await;
+    lesson.enter("host").await;
+    lesson.enter("pat").await;
+    lesson.succeed("pat", "POST", "/chat", json!({"message": "SECRET"})).await;
+    lesson.succeed("pat", "POST", "/questions", json!({"text": "SECRET"})).await;
+    lesson.host("POST", "/captions", json!({"captions": ["SECRET"]})).await;
+    let poll = lesson.host("POST", "/polls", json!({"question": "SECRET", "options": ["a", "b"]})).await;
+    lesson.host("PATCH", &format!("/polls/{}", text(&poll["id"])), json!({"status": "closed"})).await;
+    lesson.host("POST", "/whiteboards", json!({"name": "SECRET", "shown": true})).await;
+    let deck = lesson.add_deck(json!({"name": "Talk"}), 2).await;
+    for page in [2, 1] {
+        lesson.host("PATCH", &deck, json!({"shown": true, "page": page})).await;
+    }
+    (lesson, deck)
+}
+
+async fn everything(lesson: &Lesson, token: &str) -> String {
+    let mut all = String::new();
+    for list in LISTS.into_iter().flat_map(|list| [list.to_owned(), format!("{list}?from=2000-01-01")]) {
+        all +=
+            &lesson.server.world.ask("GET", &format!("/api/meeting/{}{list}", lesson.id), Some(token), None).await.text;
+    }
+    all
+}
+
+#[tokio::test]
+async fn attendees_and_viewers_wait_until_the_host_goes_live_and_get_nothing_of_the_backstage() {
+    let (lesson, deck) = rehearsed().await;
+    let world = &lesson.server.world;
+    let (mut tokens, mut clients) = (vec![world.token("kim")], Vec::new());
+    for (user, audience) in [("kim", false), ("", false), ("", true)] {
+        let joined =
+            lesson.succeed(user, "POST", "/join", json!({"participant_name": "A", "audience": audience})).await;
+        assert_eq!(joined["status"], "waiting");
+        let mut client = lesson.server.connect().await;
+        let id = client.send(json!({"type": "join", "token": joined["access_token"], "meeting": lesson.id})).await;
+        assert_eq!(client.push("waiting").await["for"], "start");
+        tokens.push(text(&joined["access_token"]));
+        clients.push((client, id));
+    }
+    for protocol in ["whep", "whip"] {
+        let path = format!("/{protocol}/{}", lesson.id);
+        let answer = world.ask_as("POST", &path, Some(&world.token("kim")), "application/sdp", offer(&path)).await;
+        assert_eq!(answer.code(), "MEETING_NOT_LIVE");
+    }
+    for token in &tokens {
+        let all = everything(&lesson, token).await;
+        assert!(!all.contains("SECRET") && !all.contains("Talk"), "{all}");
+    }
+    assert_eq!(lesson.pages("kim", &deck).await, [""; 0]);
+    assert_eq!(lesson.succeed("kim", "GET", "/preview", Value::Null).await["is_live"], false);
+
+    lesson.host("POST", "/go-live", json!({})).await;
+    lesson.host("POST", "/chat", json!({"message": "Welcome"})).await;
+    for (client, id) in &mut clients {
+        assert_eq!(client.reply(*id).await["type"], "joined");
+        let is_last = |frame: &Value| {
+            assert!(!frame.to_string().contains("SECRET"), "{frame}");
+            frame["type"] == "settings"
+        };
+        client.until("the settings", is_last).await;
+    }
+    for token in &tokens {
+        let all = everything(&lesson, token).await;
+        assert!(!all.contains("SECRET") && all.contains("Talk 1"), "{all}");
+    }
+    assert_eq!(lesson.pages("kim", &deck).await, ["Talk 1"]);
+    assert!(lesson.reads("kim", "Welcome").await && lesson.reads("pat", "SECRET").await);
+
+    lesson.host("POST", "/end", json!({})).await;
+    world.archive().await;
+    assert!(lesson.reads("kim", "Welcome").await && !everything(&lesson, &tokens[0]).await.contains("SECRET"));
+}
+
+#[tokio::test]
+async fn nothing_is_recorded_backstage_and_going_live_starts_the_automatic_recording() {
+    let (lesson, _) = rehearsed().await;
+    let recordings = || lesson.server.world.directory.read_local().recordings(lesson.id.parse().unwrap()).count();
+    assert_eq!(lesson.ask("host", "POST", "/recordings/start", json!({})).await.code(), "MEETING_NOT_LIVE");
+    let streamable = || lesson.server.world.directory.read_local().streamable(lesson.id.parse().unwrap(), 1).is_ok();
+    assert_eq!((recordings(), streamable()), (0, false));
+    assert_eq!(lesson.ask("pat", "POST", "/go-live", json!({})).await.status, 403);
+    for _ in 0..2 {
+        lesson.host("POST", "/go-live", json!({})).await;
+        assert_eq!((recordings(), streamable()), (1, true));
+    }
+}
+
+#[tokio::test]
+async fn a_new_role_takes_a_person_backstage_or_out_of_it() {
+    let (lesson, _) = rehearsed().await;
+    let joined = lesson.join("kim").await;
+    let (mut kim, id) = (lesson.server.connect().await, text(&joined["participant_id"]));
+    let join = kim.send(json!({"type": "join", "token": joined["access_token"], "meeting": lesson.id})).await;
+    kim.push("waiting").await;
+    lesson.host("PATCH", &format!("/participants/{id}/role"), json!({"new_role": "presenter"})).await;
+    assert_eq!(kim.reply(join).await["type"], "joined");
+    assert_eq!(kim.push("settings").await["backstage"], true);
+    lesson.host("PATCH", &format!("/participants/{id}/role"), json!({"new_role": "attendee"})).await;
+    assert_eq!(lesson.record(&id).status, ParticipantStatus::Waiting);
+}

@@ -1,0 +1,51 @@
+//! The backstage: the first part of an occurrence, for which attendees wait and of which they never get anything.
+
+use crate::format::struct_layout;
+use crate::model::{MeetingId, Timestamp};
+use crate::state::{Rejection, State};
+
+/// The time that one occurrence spent backstage.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Backstage {
+    pub(crate) from: Timestamp,
+    /// `None` until the meeting goes live or ends.
+    pub(crate) to: Option<Timestamp>,
+}
+
+struct_layout!(Backstage { from, to });
+
+impl State {
+    /// Whether a meeting has started, and not gone live yet.
+    #[must_use]
+    pub fn is_backstage(&self, meeting: MeetingId) -> bool {
+        !self.backstages.is_empty() && self.backstages_of(meeting).next_back().is_some_and(|one| one.to.is_none())
+    }
+
+    /// Oldest first.
+    pub(crate) fn backstages_of(&self, meeting: MeetingId) -> impl DoubleEndedIterator<Item = Backstage> {
+        self.backstages.prefixed(&meeting, None).map(|(_, one)| *one)
+    }
+
+    pub(crate) fn check_not_backstage(&self, meeting: MeetingId) -> Result<(), Rejection> {
+        if self.is_backstage(meeting) { Err(Rejection::Backstage) } else { Ok(()) }
+    }
+
+    pub(crate) fn open_backstage(&mut self, meeting: MeetingId) {
+        self.backstages.insert((meeting, self.revision), Backstage { from: self.now, to: None });
+    }
+
+    pub(crate) fn close_backstage(&mut self, meeting: MeetingId) {
+        let latest = self.backstages.prefixed(&meeting, None).next_back().map(|(key, one)| (*key, *one));
+        if let Some((key, open)) = latest.filter(|(_, one)| one.to.is_none()) {
+            self.backstages.insert(key, Backstage { to: Some(self.now), ..open });
+        }
+    }
+
+    /// Clamps the times to `to`, like those of the content that they hide.
+    pub(crate) fn correct_backstages(&mut self, to: Timestamp) {
+        let late = self.backstages.iter().filter(|(_, one)| one.to.unwrap_or(one.from) > to);
+        for (key, one) in late.map(|(key, one)| (*key, *one)).collect::<Vec<_>>() {
+            self.backstages.insert(key, Backstage { from: one.from.min(to), to: one.to.map(|_| to) });
+        }
+    }
+}
