@@ -36,6 +36,8 @@ export class ApiError extends PlenaryError {
     readonly details: string[] = [],
     /** How long to wait before trying again, if the server has said so. */
     readonly retryAfterMs?: number,
+    /** The limit that was reached, if the code is `CONFLICT` because there are too many of something. */
+    readonly limit?: { name: string; max: number },
   ) {
     super(code, message);
     this.name = 'ApiError';

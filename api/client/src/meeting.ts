@@ -348,9 +348,10 @@ export class Meeting extends Emitter<MeetingEvents> {
   /**
    * In a meeting of more than 100, follows only ourselves and the `limit` most relevant participants; without `limit`,
    * everyone. `arrived` and `left` then also report who enters and drops out of that part. Encrypted calls ignore it.
+   * `search` adds the first `limit` participants whose names contain it.
    */
-  limitRoster(limit?: number): void {
-    this.#rosterLimit.set(limit);
+  limitRoster(limit?: number, search?: string): void {
+    this.#rosterLimit.set(limit, search);
   }
 
   /** Stops sending and receiving cameras; shared screens continue. Turning the mode off doesn't publish the camera. */

@@ -43,6 +43,8 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./features/quality/en-portal') &
   typeof import('./features/quotas/en-portal') &
   typeof import('./features/recordings/en-portal') &
+  typeof import('./features/preparation/en-portal') &
+  typeof import('./features/registrations/en-portal') &
   typeof import('./features/scheduling/en-portal') &
   typeof import('./features/streams/en-portal') &
   typeof import('./features/webhooks/en-portal') &

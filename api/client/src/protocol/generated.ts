@@ -305,6 +305,8 @@ export interface MeetingInfo {
 
 /** The meeting settings that affect all participants. */
 export interface MeetingSettings {
+  /** The meeting has not gone live yet: attendees wait, and nothing can be recorded or streamed. */
+  backstage?: boolean;
   /** Only hosts and co-hosts get the chat from before they joined: see `chat_history` in the REST API. */
   chat_history_hidden?: boolean;
   /** The permissions that are denied to attendees. Hosts, co-hosts and presenters still have them. */
@@ -313,6 +315,8 @@ export interface MeetingSettings {
   disabled: FeatureName[];
   /** People without an invitation need the password, or the hosts' invitation link. */
   has_password?: boolean;
+  /** The permissions that attendees have in a breakout room even if they are `denied`. They can always unmute there. */
+  in_breakout_rooms?: PermissionName[];
   /** Present while automatic captions are on: see `captions`. Participants can write captions even while they are off. */
   live_captions?: LiveCaptionsInfo;
   /** Only hosts, co-hosts and people who have already been in the meeting can join. */
@@ -321,8 +325,12 @@ export interface MeetingSettings {
   max_participants?: number;
   /** Present if the tenant has a policy. */
   policy?: PolicyInfo;
+  /** Presenters can answer questions. */
+  presenters_answer?: boolean;
   /** The sender or the recipient of a private message must be a host or co-host: see `private_chat` in the REST API. */
   private_chat_limited?: boolean;
+  /** New questions are `pending` until a host or co-host approves them. */
+  review_questions?: boolean;
   /** The waiting room is on: see `waiting_room_enabled` and `require_host_approval` in the REST API. */
   waiting_room: boolean;
 }
@@ -447,6 +455,8 @@ export interface PollInfo {
   opened_at?: string;
   /** The options. Votes refer to them by their zero-based index in this list. */
   options: PollOptionInfo[];
+  /** The start of the occurrence for which the poll was prepared, as an RFC 3339 time in UTC. */
+  planned_for?: string;
   /** The question. */
   question: string;
   /** The results. Absent if the recipient can't see them at present. */
@@ -625,7 +635,8 @@ export interface QuestionList {
 export type QuestionState =
   | 'open'
   | 'answered'
-  | 'dismissed';
+  | 'dismissed'
+  | 'pending';
 
 /** A reaction, and how many people sent it. */
 export interface ReactionCount {
@@ -686,7 +697,7 @@ export type Reply =
 /** A request of a client. */
 export type Request =
   | { client?: ClientInfo; e2ee?: boolean; meeting?: string; queue?: boolean; redirect?: boolean; rejoins?: boolean; resume?: ResumedSession; roster_limit?: number; token?: string; type: 'join' }
-  | { limit?: number; type: 'limit_roster' }
+  | { limit?: number; search?: string; type: 'limit_roster' }
   | { meeting: string; type: 'prepare' }
   | { ticket: string; type: 'stand_by' }
   | { alternatives?: boolean; bundled_audio?: boolean; sdp: string; slots: string[]; tracks: OfferedTrack[]; type: 'offer' }
@@ -755,12 +766,16 @@ export interface SlideInfo {
 export interface SlidesInfo {
   /** The current page, while the deck is shown. Absent for those who may not read that page. */
   current?: SlideInfo;
+  /** With `current`: the AES-256-GCM key, in hexadecimal, of that page's image from `GET …/slides/:page/sealed`. */
+  key?: string;
   /** The number of pages in the document; 0 until the first is added. */
   pages: number;
   /** The id of the participant who last showed the deck or turned a page. */
   presenter?: string;
   /** The number of pages that have been added. */
   ready: number;
+  /** The deck is a breakout room's worksheet: a copy of the slide that the main room showed when the rooms opened. */
+  worksheet?: boolean;
 }
 
 /** The track that a slot shows. */
@@ -933,6 +948,8 @@ export interface WhiteboardInfo {
   id: string;
   /** The title. Empty for drawings on a shared screen. */
   name: string;
+  /** The start of the occurrence for which the deck was prepared, as an RFC 3339 time in UTC. */
+  planned_for?: string;
   /** The breakout room in which the whiteboard was created or is shown. Absent for the main room. A breakout room's whiteboard is visible only to hosts and to people who have been in that room, until it is shown elsewhere. */
   room?: string;
   /** The whiteboard is being presented to everyone in the room. */

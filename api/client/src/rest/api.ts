@@ -1,4 +1,5 @@
 // The part of the REST API that clients use.
+import type { RegistrationNotice } from './generated';
 import { ApiError } from '../errors';
 import type { ConsentName, FileInfo, IceServer, PermissionName } from '../protocol/messages';
 import type * as Rest from './generated';
@@ -60,6 +61,8 @@ export interface MeetingPreview {
   code: string | undefined;
   /** We can't join without signing in. */
   needsAccount: boolean;
+  /** Present if we can't join without registering. */
+  registration?: RegistrationNotice;
   needsPassword: boolean;
   /** We are a host or co-host. */
   isHost: boolean;
@@ -238,14 +241,18 @@ export class Api {
     return data.provider_url ?? undefined;
   }
 
-  /** Creates a meeting and returns its id. By default, anyone with the link can join it. */
-  async createMeeting(name: string, { e2ee = false, guestsAllowed = true } = {}): Promise<string> {
+  /**
+   * Creates a meeting and returns its id. By default, anyone with the link can join it. With `groupsCanWork`,
+   * attendees can always draw and present in breakout rooms.
+   */
+  async createMeeting(name: string, { e2ee = false, guestsAllowed = true, groupsCanWork = false } = {}): Promise<string> {
     const data = await this.#post('api/meeting', {
       meeting_name: name,
       meeting_type: 'instant',
       guests_allowed: guestsAllowed,
       meeting_meta_data: { virtual: true },
       ...(e2ee && { e2ee }),
+      ...(groupsCanWork && { breakout_permissions: { draw: true, share_screen: true } }),
     });
     const id = text(data, 'id');
     if (id === undefined) throw new ApiError(200, 'UNREADABLE_REPLY', 'the response has no meeting id');
@@ -365,6 +372,7 @@ export class Api {
       ...(typeof data.account_name === 'string' && { accountName: data.account_name }),
       code: data.code,
       needsAccount: data.needs_account === true,
+      ...(data.registration && { registration: data.registration }),
       needsPassword: data.needs_password === true,
       isHost: data.is_host === true,
       e2ee: data.e2ee === true,

@@ -72,6 +72,8 @@ export interface Routes {
   "GET api/meeting/{}/analytics": AnalyticsReport;
   "GET api/meeting/{}/attendance": AttendanceList & { next_cursor?: string };
   "GET api/meeting/{}/attendance/export": AttendanceList;
+  "GET api/meeting/{}/attendance/series": SeriesAttendance & { next_cursor?: string };
+  "GET api/meeting/{}/attendance/series/export": SeriesAttendance;
   "GET api/meeting/{}/blocked": BlockedList;
   "DELETE api/meeting/{}/blocked/{}": AffectedParticipants;
   "DELETE api/meeting/{}/breakout-rooms": BreakoutRoomList;
@@ -102,6 +104,7 @@ export interface Routes {
   "POST api/meeting/{}/files": UploadedFiles;
   "DELETE api/meeting/{}/files/{}": null;
   "GET api/meeting/{}/files/{}/link": DownloadLink;
+  "POST api/meeting/{}/go-live": null;
   "DELETE api/meeting/{}/hands": RaisedHandList;
   "GET api/meeting/{}/hands": RaisedHandList;
   "GET api/meeting/{}/held-occurrences": HeldOccurrenceList;
@@ -139,6 +142,9 @@ export interface Routes {
   "PUT api/meeting/{}/participants/{}/stage": null;
   "PUT api/meeting/{}/participants/{}/stage-invitation": null;
   "POST api/meeting/{}/pause": MeetingStatusChange;
+  "GET api/meeting/{}/planned-groups": PlannedGroupList;
+  "PUT api/meeting/{}/planned-groups": null;
+  "POST api/meeting/{}/planned-groups/use": null;
   "GET api/meeting/{}/platform": PlatformRoom | null;
   "DELETE api/meeting/{}/platform/documents/{}": null;
   "PUT api/meeting/{}/platform/documents/{}/deck": DocumentDeck;
@@ -185,6 +191,11 @@ export interface Routes {
   "POST api/meeting/{}/recordings/{}/transcript": null;
   "DELETE api/meeting/{}/recordings/{}/transcript/{}": null;
   "PATCH api/meeting/{}/recordings/{}/transcript/{}": null;
+  "GET api/meeting/{}/registrations": RegistrationList & { next_cursor?: string };
+  "PATCH api/meeting/{}/registrations": null;
+  "POST api/meeting/{}/registrations": null;
+  "POST api/meeting/{}/registrations/confirm": ConfirmedRegistration;
+  "GET api/meeting/{}/registrations/export": RegistrationList;
   "POST api/meeting/{}/reopen": MeetingStatusChange;
   "POST api/meeting/{}/resume": MeetingStatusChange;
   "POST api/meeting/{}/search-users": UserSearchResult;
@@ -223,6 +234,7 @@ export interface Routes {
   "POST api/outbox/retry": QueuedEmails;
   "GET api/people": UserSearchResult;
   "DELETE api/people/{}": Erasure;
+  "GET api/people/{}/calls": PersonsCall[] & { next_cursor?: string };
   "GET api/people/{}/export": PersonalData;
   "GET api/policy": PolicyDetails;
   "PUT api/policy": PolicyDetails;
@@ -428,6 +440,13 @@ export interface BreakoutParticipant {
   unverified?: boolean;
 }
 
+/** What attendees may do in a breakout room, even if they may not in the main room. */
+export interface BreakoutPermissions {
+  draw: boolean;
+  /** Share a screen, and present slides. */
+  share_screen: boolean;
+}
+
 export interface BreakoutRoom {
   id: string;
   name: string;
@@ -507,6 +526,19 @@ export interface CompositionProgress {
 }
 
 export type CompositionStatus = 'none' | 'waiting' | 'composing' | 'ready' | 'failed';
+
+/** A registration whose address is confirmed. */
+export interface ConfirmedRegistration {
+  email: string;
+  /** The `invitation` for `POST …/join`. `null` unless the registration is approved, and for those who can sign in. */
+  invitation: string | null;
+  /** When they first came; `null` if they have not. */
+  joined_at: string | null;
+  /** The name that the person has typed. */
+  name: string;
+  registered_at: string;
+  status: RegistrationStatus;
+}
 
 /** A rating of round-trip time and packet loss; `none` if nobody is connected. */
 export type ConnectionQuality = 'excellent' | 'good' | 'fair' | 'poor' | 'none';
@@ -663,7 +695,7 @@ export interface EmailContent {
 
 export type EmailStatus = 'waiting' | 'sent' | 'failed';
 
-export type EmailType = 'invitation' | 'account_invitation' | 'reminder' | 'change' | 'cancellation' | 'password_reset' | 'webhook';
+export type EmailType = 'invitation' | 'account_invitation' | 'reminder' | 'change' | 'cancellation' | 'password_reset' | 'webhook' | 'confirmation';
 
 export interface Embedding {
   origins: string[];
@@ -844,6 +876,13 @@ export interface ExportedDrawing {
   whiteboard_id: string;
 }
 
+/** A group that a host has prepared for the person. */
+export interface ExportedGroup {
+  meeting_id: string;
+  name: string;
+  planned_for: string;
+}
+
 /** A record with the id of its meeting. */
 export interface ExportedMessage {
   deleted_by: DeletedBy | null;
@@ -918,6 +957,18 @@ export interface ExportedReactions {
   message_id: string;
   /** The emojis with which the person reacted. */
   reactions: string[];
+}
+
+/** A registration in the export of a person's data. */
+export interface ExportedRegistration {
+  email: string;
+  /** When they first came; `null` if they have not. */
+  joined_at: string | null;
+  meeting_id: string;
+  /** The name that the person has typed. */
+  name: string;
+  registered_at: string;
+  status: RegistrationStatus;
 }
 
 /** A record with the id of its meeting. */
@@ -1033,6 +1084,8 @@ export interface HeldOccurrence {
   /** The sum of the times that they attended; `null` unless the caller is a host or co-host. */
   attended_seconds: number | null;
   ended_at: string;
+  /** Present, and `true`, if only hosts or a backstage were there, and nothing was recorded or streamed. */
+  is_preparation?: boolean;
   /** How long the caller attended; `null` if they did not, or if the attendance has expired. */
   own_seconds: number | null;
   /** The number of people who attended; `null` unless the caller is a host or co-host. */
@@ -1106,6 +1159,8 @@ export interface Invitee {
   id: string;
   /** Empty if the name is unknown. */
   name: string;
+  /** Absent while they have no participant record. */
+  participant_id?: string;
   role: RoleName;
 }
 
@@ -1383,6 +1438,8 @@ export interface MediaWorkers {
 /** A meeting. Its password is never included. */
 export interface Meeting {
   attendee_permissions: AttendeePermissions;
+  /** Absent while both are `false`. */
+  breakout_permissions?: BreakoutPermissions;
   /** The tenant. */
   campus_id: string;
   /** Absent while it is `visible`. */
@@ -1431,6 +1488,8 @@ export interface Meeting {
   updated_at: string;
   /** People without an invitation wait until a host admits them. */
   waiting_room_enabled: boolean;
+  /** Absent while all of them are off. */
+  webinar?: WebinarSettings;
 }
 
 /** The tokens and settings that a client needs to connect to a meeting. */
@@ -1501,6 +1560,8 @@ export interface MeetingDefaults {
 /** A meeting with its live statistics. */
 export interface MeetingDetails {
   attendee_permissions: AttendeePermissions;
+  /** Absent while both are `false`. */
+  breakout_permissions?: BreakoutPermissions;
   /** The tenant. */
   campus_id: string;
   /** Absent while it is `visible`. */
@@ -1550,6 +1611,8 @@ export interface MeetingDetails {
   updated_at: string;
   /** People without an invitation wait until a host admits them. */
   waiting_room_enabled: boolean;
+  /** Absent while all of them are off. */
+  webinar?: WebinarSettings;
 }
 
 /** The application's own metadata, plus the server's `webrtc_config`. */
@@ -1589,6 +1652,8 @@ export interface MeetingPreview {
   needs_password: boolean;
   /** The caller's existing participant record. */
   participant: OwnParticipant | null;
+  /** Present if the caller can't join without registering. */
+  registration?: RegistrationNotice;
   /** The request had a user token or the web client's cookie. */
   signed_in: boolean;
   /** The planned start; for a series, that of the current or the next occurrence. */
@@ -1877,6 +1942,8 @@ export interface Participation {
 /** An occurrence that was held. */
 export interface PastOccurrence {
   ended_at: string;
+  /** Present, and `true`, if only hosts or a backstage were there, and nothing was recorded or streamed. */
+  is_preparation?: boolean;
   meeting: AgendaMeeting;
   /** The number of people who attended. Only for hosts and co-hosts. */
   participant_count: number | null;
@@ -1909,6 +1976,25 @@ export interface PersonAttendance {
   user_id: string | null;
   /** Each join and leave, oldest first; empty if they were absent. */
   visits: Visit[];
+}
+
+export interface PersonInSeries {
+  /** The number of dates that they missed while they were invited. */
+  absent: number;
+  /** The number of dates that they attended. */
+  attended: number;
+  email: string | null;
+  /** The name, or else the email address or the user id. */
+  name: string;
+  /** `null` for an invitee without a participant record. */
+  participant_id: string | null;
+  role: RoleName;
+  /** For each of `dates`: the seconds that they attended, which are at least 1; 0 if they were absent; or `null` if they were not expected. */
+  seconds: number[];
+  /** Present, and `true`, for a guest. */
+  unverified?: boolean;
+  /** `null` for people without an account. */
+  user_id: string | null;
 }
 
 /** All data about a person. An administrator's export excludes private messages. */
@@ -1944,11 +2030,16 @@ export interface PersonalData {
   participations: Participation[];
   person: User | null;
   personal_room_code: string | null;
+  planned_groups: ExportedGroup[];
   profile: Profile | null;
   /** The measurements of the person's connections. */
   quality: ExportedQuality[];
   /** The questions that the person asked or answered. */
   questions: ExportedQuestionInfo[];
+  /** The registrations that wait for approval or were declined. Absent if there are none. */
+  registration_requests?: ExportedRegistration[];
+  /** The approved registrations. The others are in `registration_requests`, since they have no participant record. */
+  registrations: ExportedRegistration[];
   user_id: string;
   /** The person's votes, except in anonymous polls. */
   votes: ExportedVote[];
@@ -1961,6 +2052,27 @@ export interface PersonalRoom {
   meeting_id: string | null;
   /** The permanent link. */
   url: string;
+}
+
+/** An occurrence that a person has attended or hosted. */
+export interface PersonsCall {
+  /** `null` while it is live. */
+  ended_at: string | null;
+  meeting_id: string;
+  meeting_name: string;
+  started_at: string;
+}
+
+export interface PlannedGroup {
+  name: string;
+  participants: string[];
+  /** The start of the occurrence. */
+  planned_for: string;
+}
+
+export interface PlannedGroupList {
+  /** By date, and then in the order in which they were sent. */
+  groups: PlannedGroup[];
 }
 
 /** A PDF from a learning platform. */
@@ -2094,6 +2206,8 @@ export interface PollDetails {
   opened_at?: string;
   /** The options. Votes refer to them by their zero-based index in this list. */
   options: PollOptionInfo[];
+  /** The start of the occurrence for which the poll was prepared, as an RFC 3339 time in UTC. */
+  planned_for?: string;
   /** The question. */
   question: string;
   /** The results. Absent if the recipient can't see them at present. */
@@ -2619,6 +2733,36 @@ export interface Recurrence {
   timezone: string;
 }
 
+/** A registration whose address is confirmed. */
+export interface Registration {
+  email: string;
+  /** When they first came; `null` if they have not. */
+  joined_at: string | null;
+  /** The name that the person has typed. */
+  name: string;
+  registered_at: string;
+  status: RegistrationStatus;
+}
+
+export interface RegistrationList {
+  /** Oldest first. */
+  registrations: Registration[];
+}
+
+/** Whether people who are not invited must register.  - `automatic`: Everyone who confirms their email address is approved. - `approval`: A host or co-host approves each registration. */
+export type RegistrationMode = 'off' | 'automatic' | 'approval';
+
+/** What a registration page shows. */
+export interface RegistrationNotice {
+  /** The meeting's description; empty unless registration is open. */
+  description: string;
+  /** False once the meeting has ended, has a password, or admits no guests. */
+  is_open: boolean;
+  needs_approval: boolean;
+}
+
+export type RegistrationStatus = 'pending' | 'approved' | 'declined';
+
 /** The media link from one node to another, during the last five seconds. */
 export interface Relay {
   from_node_id: number;
@@ -2771,6 +2915,13 @@ export type SecretKind = 'api_key' | 'livekit_key' | 'invitation' | 'webhook' | 
 
 /** An empty object. */
 export type SentReaction = object;
+
+export interface SeriesAttendance {
+  /** The starts of the occurrences that were held, without preparations, oldest first. */
+  dates: string[];
+  /** By name. */
+  people: PersonInSeries[];
+}
 
 export interface ServiceHealth {
   /** Whether the cluster has a quorum. */
@@ -3417,6 +3568,17 @@ export interface WebhookWithSecret {
   waiting_events: number;
 }
 
+/** The settings for a public audience. They work in any meeting, and are off by default. */
+export interface WebinarSettings {
+  /** The meeting starts backstage, and attendees wait until a host or co-host goes live. */
+  backstage: boolean;
+  /** Presenters can answer questions, as panellists. */
+  presenters_answer: boolean;
+  registration: RegistrationMode;
+  /** Attendees see a question only after a host or co-host has approved it. */
+  review_questions: boolean;
+}
+
 export interface WebrtcConfig {
   /** The ICE servers. Their TURN credentials are for the caller only. */
   ice_servers: RtcIceServer[];
@@ -3453,6 +3615,8 @@ export interface Whiteboard {
   max_elements: number;
   /** The title. Empty for drawings on a shared screen. */
   name: string;
+  /** The start of the occurrence for which the deck was prepared, as an RFC 3339 time in UTC. */
+  planned_for?: string;
   /** The breakout room in which the whiteboard was created or is shown. Absent for the main room. A breakout room's whiteboard is visible only to hosts and to people who have been in that room, until it is shown elsewhere. */
   room?: string;
   /** The whiteboard is being presented to everyone in the room. */

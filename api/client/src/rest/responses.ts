@@ -17,6 +17,7 @@ export function errorOf({ status, headers }: Response, reply: Record<string, unk
     organisations(reply),
     details,
     retryAfterMs,
+    reply['limit'] as ApiError['limit'],
   );
 }
 

@@ -16,5 +16,6 @@
   {#if devices.screen.video}<parts.SharingBanner screen={devices.screen.video} onstop={() => toggleScreen(call)} />{/if}
   <parts.AudioOnlyBanner {devices} />
   <parts.SoundBanner sound={call.sound} />
+  <parts.BackstageBar {webinar} {roster} {notices} />
   <parts.StageBanner {webinar} {roster} {devices} {moderation} {permissions} {notices} waits={asksForConsent} />
 {/if}

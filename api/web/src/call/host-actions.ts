@@ -1,5 +1,5 @@
 // A participant's menu entries: actions on oneself, and the actions of hosts and co-hosts on others.
-import { canModerate, hasTrack, type Member, type RoleName } from '@plenary/client';
+import { canModerate, hasTrack, isMuted, type Member, type RoleName } from '@plenary/client';
 
 import { captionsText } from '../features/captions/en';
 import { menuText } from '../features/moderation/en';
@@ -73,11 +73,18 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
     icon: 'clock',
     run: () => hostControls.moveToWaitingRoom([member.id]),
   };
+  const takeFloor: MenuAction = {
+    name: 'take-floor',
+    label: menuText.floor.take,
+    icon: 'mic-off',
+    run: () => hostControls.mute([member.id]),
+  };
   const { groups } = menuText;
   return [
     ...inGroup(groups.devices, [
       ...stageActions(context.webinar, member),
       device(context, member, 'microphone', 'mic'),
+      ...(member.may_unmute === true && isMuted(member) ? [takeFloor] : []),
       ...(context.webinar.isInAudience(member) ? [] : [device(context, member, 'camera', 'camera')]),
       ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
       ...(member.hand_raised_at === undefined ? [] : [lower]),

@@ -50,7 +50,7 @@
     const name = host === '' ? text.profile.guest : host;
     const id = await api.withValidToken(async () => {
       if (api.userToken === undefined) saveUserToken(await api.signInAsGuest(name));
-      return api.createMeeting(words.meetingName(host), { e2ee: secret !== undefined });
+      return api.createMeeting(words.meetingName(host), { e2ee: secret !== undefined, groupsCanWork: true });
     });
     if (secret !== undefined) saveSecret(id, secret);
     await api.startMeeting(id);

@@ -13,7 +13,7 @@
   import { returningText } from '../features/participants/en';
   import { recordingText } from '../features/recordings/en';
   import { errorMessage } from '../rest/errors';
-  import { invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
+  import { confirmationIn, invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
   import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
   import { loadPrefs } from '../storage/prefs';
@@ -38,6 +38,8 @@
 
   const devices = new DeviceSetup();
   const { media } = devices;
+  // Before `Entry` takes the fragment out of the address.
+  const confirmation = confirmationIn(location.hash);
   // `meeting` never changes during the life of a page.
   // svelte-ignore state_referenced_locally
   const entry = new Entry(meeting);
@@ -48,6 +50,7 @@
   const encryption = new EncryptionState(meeting);
   provideEncryption(encryption);
   const needsSecret = $derived(entry.step === 'ready' && encryption.preventsJoining(entry.preview?.e2ee === true));
+  const registers = $derived(confirmation !== undefined || entry.preview?.registration !== undefined);
   const recap = $derived(`${ROOT}m/${meeting}/recap`);
   const requests = new Requests(errorMessage);
   /** The user was in the call as a signed-in host or co-host. The call forgets this when they leave. */
@@ -63,7 +66,7 @@
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
   const mayJoin = $derived(
-    hasWebRtc() && entry.step === 'ready' && !entry.hasEnded && call?.phase !== 'ended' && !call?.waitsAgain,
+    hasWebRtc() && entry.step === 'ready' && !entry.hasEnded && !registers && call?.phase !== 'ended' && !call?.waitsAgain,
   );
   const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
     prefetch();
@@ -134,7 +137,7 @@
     const { hash } = location;
     const hasNewSecret = (): boolean =>
       location.hash !== hash &&
-      [invitationIn, joinTokenIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined);
+      [confirmationIn, invitationIn, joinTokenIn, userTokenIn, keyIn].some((find) => find(location.hash) !== undefined);
     const pageHidden = ({ persisted }: PageTransitionEvent): void => {
       // A page in the back/forward cache could wake up much later, and a new link may be that of another person.
       if (persisted || hasNewSecret()) call?.dispose();
@@ -242,6 +245,8 @@
   <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>
     {#if call}{@render waysOn(call, true)}{/if}
   </Message>
+{:else if entry.step === 'ready' && registers}
+  <Lazy page={import('../features/registrations/RegistrationPage.svelte')} props={{ api, meeting, preview: entry.preview, confirmation }} />
 {:else if !hasWebRtc()}
   <Message title={text.prejoin.noWebRtc} details={text.prejoin.noWebRtcHint} />
 {:else if entry.step === 'choosing'}

@@ -53,3 +53,14 @@ export class Paged<T> {
     this.isLoading = false;
   }
 }
+
+/** The items of all pages, for a list that is searched or sorted here. */
+export async function readAll<T>(read: (cursor: string | undefined) => Promise<Page<T>>): Promise<T[]> {
+  let page = await read(undefined);
+  const items = [...page.items];
+  while (page.next !== undefined) {
+    page = await read(page.next);
+    items.push(...page.items);
+  }
+  return items;
+}

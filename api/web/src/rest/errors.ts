@@ -7,6 +7,7 @@ import { translated } from '../text/translation';
 interface Coded {
   code?: string;
   message: string;
+  limit?: { name: string; max: number } | undefined;
 }
 
 /** The prefix of the server's message when a host gave a reason for a removal. */
@@ -41,9 +42,17 @@ export function withDetails(message: string, details: string): string {
   return details === '' ? message : text.withDetails(message, details.replaceAll('`', ''));
 }
 
+/** Names a limit that was reached, and the way on. */
+function limitMessage({ name, max }: NonNullable<Coded['limit']>): string {
+  if (name.endsWith('_per_date')) return text.limits.date(max);
+  if (name.endsWith('_per_series') || name === 'recordings') return text.limits.series(max);
+  return name === 'registrations' ? text.limits.full(max) : text.limits.other(max);
+}
+
 /** The message for an error. */
 export function errorMessage(error: unknown): string {
-  const { code = '', message } = error as Coded;
+  const { code = '', message, limit } = error as Coded;
+  if (limit !== undefined) return limitMessage(limit);
   if (code === 'removed' && message.startsWith(REMOVED_BECAUSE))
     return text.removedBecause(message.slice(REMOVED_BECAUSE.length));
   const known = MESSAGES[code];

@@ -99,6 +99,11 @@ export function invitationIn(hash: string): string | undefined {
   return tokenIn('invitation', hash);
 }
 
+/** The token in the link that confirms a registration. */
+export function confirmationIn(hash: string): string | undefined {
+  return tokenIn('confirm', hash);
+}
+
 /** Whether an invitation is a person's signed token. Otherwise it only bypasses the meeting's password. */
 export function isPersonalInvitation(invitation: string | undefined): invitation is string {
   return invitation?.includes('.') === true;

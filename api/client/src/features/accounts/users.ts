@@ -1,6 +1,6 @@
 // The users of a tenant, for its administrators.
 import type { Api } from '../../rest/api';
-import type { TenantUsers } from '../../rest/generated';
+import type { PersonsCall, TenantUsers } from '../../rest/generated';
 
 /** Every method throws an `ApiError` when the server refuses. */
 export class Users {
@@ -43,6 +43,13 @@ export class Users {
   /** Deletes an account. The user's meetings and contributions remain. */
   async remove(user: string): Promise<void> {
     await this.api.request('DELETE', `api/accounts/${encodeURIComponent(user)}`);
+  }
+
+  /** The occurrences that a user took part in, newest first. */
+  async calls(user: string, cursor = ''): Promise<{ items: PersonsCall[]; next: string | undefined }> {
+    const path = `api/people/${encodeURIComponent(user)}/calls?cursor=${encodeURIComponent(cursor)}` as const;
+    const { data, next_cursor: next } = await this.api.request('GET', path);
+    return { items: data, next };
   }
 
   /** All data about a user, as a JSON file. */

@@ -5,6 +5,7 @@ import type { Meeting } from '../../meeting';
 import type { BreakoutRoomInfo, BreakoutRooms, Member } from '../../protocol/messages';
 import type { TableOptions } from '../../tables';
 import { canModerate } from '../moderation/hosts';
+import type { BreakoutPermissions, PlannedGroup } from '../../rest/generated';
 
 export interface BreakoutEvents {
   /** The rooms or their members have changed. */
@@ -146,6 +147,21 @@ export class Breakouts extends Emitter<BreakoutEvents> {
   /** Assigns people to a room, or unassigns them. If the rooms are open, the people move immediately. */
   async assign(people: readonly string[], room: string | undefined): Promise<void> {
     await this.meeting.rest('POST', 'breakout-rooms/assign', { participant_ids: people, room_id: room ?? null });
+  }
+
+  /** The groups that hosts have prepared, for all dates. */
+  async planned(): Promise<PlannedGroup[]> {
+    return ((await this.meeting.rest('GET', 'planned-groups')) as { groups: PlannedGroup[] }).groups;
+  }
+
+  /** Replaces the rooms, which must be closed, with the groups that were prepared for a date. */
+  async usePlanned(date: string): Promise<void> {
+    await this.meeting.rest('POST', 'planned-groups/use', { planned_for: date });
+  }
+
+  /** Sets what attendees may do in a breakout room, even if the main room denies it. */
+  async permit(permissions: Partial<BreakoutPermissions>): Promise<void> {
+    await this.meeting.rest('PATCH', '', { breakout_permissions: permissions });
   }
 
   /** Randomly assigns the unassigned participants, or reassigns `everyone`, so that the rooms are equal in size. */

@@ -22,6 +22,11 @@ export class HostControls {
     await this.rest('POST', 'participants/ask-to-unmute', { participant_ids: participants, source });
   }
 
+  /** Ends a webinar's backstage, and so lets the attendees in. */
+  async goLive(): Promise<void> {
+    await this.rest('POST', 'go-live');
+  }
+
   async lowerHand(participant: string): Promise<void> {
     await this.rest('DELETE', `participants/${encodeURIComponent(participant)}/hand`);
   }

@@ -27,6 +27,7 @@ export function isPermitted(
   const feature = FEATURES[permission];
   if (feature !== undefined && settings.disabled.includes(feature)) return false;
   if (!settings.denied.includes(permission)) return true;
+  if (member?.breakout_room !== undefined && settings.in_breakout_rooms?.includes(permission) === true) return true;
   return member !== undefined && (member.role !== 'attendee' || isExempt(member, permission));
 }
 

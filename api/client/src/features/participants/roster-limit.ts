@@ -6,15 +6,17 @@ export class RosterLimit {
   /** The limits that the current session and the latest join were sent. */
   #ofSession: number | undefined;
   #ofJoin: number | undefined;
+  #search = '';
 
   constructor(
     private readonly meeting: Pick<Meeting, 'encryption' | 'request'>,
     private wanted: number | undefined,
   ) {}
 
-  set(limit: number | undefined): void {
-    this.wanted = limit;
-    this.#send();
+  set(limit: number | undefined, search = ''): void {
+    const isNewSearch = search !== this.#search;
+    [this.wanted, this.#search] = [limit, search];
+    this.#send(isNewSearch);
   }
 
   forJoin(): number | undefined {
@@ -24,7 +26,7 @@ export class RosterLimit {
   /** The limit may have changed while the join was pending. */
   joined(): void {
     this.#ofSession = this.#ofJoin;
-    this.#send();
+    this.#send(this.#search !== '');
   }
 
   #limit(): number | undefined {
@@ -33,13 +35,14 @@ export class RosterLimit {
     return this.meeting.encryption === undefined && wanted < 2 ** 32 ? Math.max(0, Math.floor(wanted)) : undefined;
   }
 
-  #send(): void {
-    if (this.#limit() !== this.#ofSession) this.#request();
+  #send(isNewSearch: boolean): void {
+    if (isNewSearch || this.#limit() !== this.#ofSession) this.#request();
   }
 
   #request(): void {
     const limit = (this.#ofSession = this.#limit());
-    this.meeting.request({ type: 'limit_roster', ...(limit !== undefined && { limit }) }).catch((error: unknown) => {
+    const fields = { ...(limit !== undefined && { limit }), ...(this.#search !== '' && { search: this.#search }) };
+    this.meeting.request({ type: 'limit_roster', ...fields }).catch((error: unknown) => {
       // Other errors need no retry: the next join has the limit, and older nodes always send the whole roster.
       const delayMs = error instanceof SignalError ? error.body.retry_after_ms : undefined;
       if (delayMs !== undefined) setTimeout(() => this.#request(), delayMs);

@@ -31,6 +31,8 @@ export interface PollDraft {
   kind?: PollInfo['kind'];
   anonymous?: boolean;
   results_for?: PollInfo['results_for'];
+  /** The start of the occurrence for which a draft is prepared. */
+  planned_for?: string | null;
 }
 
 /** Keeps the polls of a meeting up to date. Create it before joining. */

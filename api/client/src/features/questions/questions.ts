@@ -58,7 +58,7 @@ export class Questions extends Emitter<QuestionEvents> {
     await this.meeting.rest('PATCH', pathOf(question), { status: 'dismissed' });
   }
 
-  /** Reopens a question. */
+  /** Reopens a question, or approves a pending one. */
   async restore(question: string): Promise<void> {
     await this.meeting.rest('PATCH', pathOf(question), { status: 'open' });
   }
@@ -87,7 +87,7 @@ export class Questions extends Emitter<QuestionEvents> {
 
   #change({ reset, questions = [], votes = {}, removed = [], more }: QuestionList): void {
     const asked = questions.filter(
-      ({ id, status, own }) => status === 'open' && own !== true && this.#all.get(id) === undefined,
+      ({ id, status, own }) => (status === 'open' || status === 'pending') && own !== true && this.#all.get(id) === undefined,
     );
     if (reset === true) this.#all.reset(questions, more === true);
     for (const question of questions) this.#all.set(question);

@@ -6,6 +6,7 @@ import type {
   AttendanceList,
   HeldOccurrence,
   HeldOccurrenceList,
+  SeriesAttendance,
   SharedFile,
   StoredRecording,
 } from '../../rest/generated';
@@ -63,6 +64,17 @@ export class Recap {
     options: TableOptions & { rows?: 'people' | 'visits' } = {},
   ): Promise<Blob> {
     return this.#download('attendance/export', { at, ...options });
+  }
+
+  /** The attendance of all dates of a series, by name. */
+  async seriesAttendance(options: RecapPageOptions = {}): Promise<SeriesAttendance & { next: string | undefined }> {
+    const data = await this.#get('attendance/series', { ...options });
+    return { ...data, next: data.next_cursor };
+  }
+
+  /** A CSV file with a row for each person, and a column for each date. */
+  exportSeriesAttendance(options: TableOptions = {}): Promise<Blob> {
+    return this.#download('attendance/series/export', { ...options });
   }
 
   async analytics({ started_at: at }: Period): Promise<AnalyticsReport> {

@@ -3,6 +3,7 @@ import type { PermissionName } from '../../protocol/messages';
 import type { Api } from '../../rest/api';
 import type {
   AddressList,
+  BreakoutPermissions,
   Features,
   InvitationLink,
   InviteeList,
@@ -12,6 +13,7 @@ import type {
   RecordingConfig,
   Recurrence,
   User,
+  WebinarSettings,
 } from '../../rest/generated';
 
 /** The fields of a meeting that can be set. `null` removes a value, and an omitted field keeps it. */
@@ -45,6 +47,11 @@ export interface MeetingPlan {
   participants?: string[];
   /** All co-hosts, by user id or email address. */
   co_hosts?: string[];
+  /** All invited presenters, such as a webinar's panellists, by user id or email address. */
+  presenters?: string[];
+  webinar?: Partial<WebinarSettings>;
+  /** What attendees may do in a breakout room, even if `attendee_permissions` denies it. */
+  breakout_permissions?: Partial<BreakoutPermissions>;
 }
 
 export type Recipient = { user_id: string } | { email: string; name?: string };

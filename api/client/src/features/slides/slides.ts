@@ -69,8 +69,9 @@ export class Slides {
   }
 
   /** Creates a deck without pages, which attendees don't see until it is shown. Returns its whiteboard id. */
-  async create(name: string): Promise<string> {
-    const { id } = await this.#meeting.rest('POST', 'whiteboards', { name, slides: true });
+  async create(name: string, { plannedFor }: { plannedFor?: string | undefined } = {}): Promise<string> {
+    const deck = { name, slides: true, ...(plannedFor !== undefined && { planned_for: plannedFor }) };
+    const { id } = await this.#meeting.rest('POST', 'whiteboards', deck);
     return String(id);
   }
 
@@ -127,6 +128,19 @@ export class Slides {
 
   async image(deck: string, page: number, size: 'small' | 'large' = 'small'): Promise<Blob> {
     return this.#meeting.download(`${pathOf(deck)}/slides/${page}?size=${size}`);
+  }
+
+  /**
+   * Downloads the small image of the page after the current one. It is encrypted: pass `slides.key` to the returned
+   * function once the page is shown. That needs a secure context.
+   */
+  async prefetch(deck: string, page: number): Promise<(key: string) => Promise<Blob>> {
+    const sealed = await (await this.#meeting.download(`${pathOf(deck)}/slides/${page}/sealed`)).arrayBuffer();
+    return async (hex) => {
+      const bytes = Uint8Array.from(hex.match(/../gu) ?? [], (byte) => parseInt(byte, 16));
+      const key = await crypto.subtle.importKey('raw', bytes, 'AES-GCM', false, ['decrypt']);
+      return new Blob([await crypto.subtle.decrypt({ name: 'AES-GCM', iv: new Uint8Array(12) }, key, sealed)]);
+    };
   }
 
   async #sendTurns(): Promise<void> {

@@ -26,10 +26,11 @@ type Entry = MenuItem & { when?: boolean };
 export function moreEntries(call: Call): MoreEntries {
   const { devices, permissions, recordings, roster, whiteboards } = call;
   const open = (dialog: DialogName) => () => (call.openDialog = dialog);
-  const canRecord = permissions.mayRecord && !call.encryption.isOn;
+  const isPrivate = call.encryption.isOn || call.webinar.isBackstage;
+  const canRecord = permissions.mayRecord && !isPrivate;
   // Hosts get the recording entry if they can record; other participants get it once a recording exists.
   const hasRecording = (canModerate(roster.self) && canRecord) || recordings.wasRecorded;
-  const canStream = permissions.mayStream && !call.encryption.isOn;
+  const canStream = permissions.mayStream && !isPrivate;
   const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.some(({ slides }) => !slides);
   const hasSlides = mayAddSlides(permissions) || whiteboards.list.some(({ slides }) => slides);
   const hasKeys = !matchMedia('(hover: none)').matches;

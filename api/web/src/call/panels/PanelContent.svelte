@@ -42,7 +42,7 @@
   {:else if call.openPanel === 'activities'}
     <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />
   {:else if call.openPanel === 'breakouts'}
-    <BreakoutsPanel {breakouts} {roster} {permissions} onentered={showRoom} />
+    <BreakoutsPanel {breakouts} {roster} {permissions} whiteboards={call.whiteboards} onentered={showRoom} />
   {:else if call.openPanel === 'host'}
     <HostPanel {moderation} {permissions} />
   {/if}

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The participant list and, for hosts, the waiting room and the blocked people.
-  import { canModerate, type Member } from '@plenary/client';
+  import { canModerate, isPermitted, type Member } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
   import CopyLink from '../../features/meetings/CopyLink.svelte';
@@ -11,6 +11,7 @@
   import { peopleText } from '../../features/participants/en';
   import { peopleOf } from '../../features/participants/people';
   import type { Roster } from '../../features/participants/roster.svelte';
+  import { ROSTER_LIMIT } from '../../features/participants/roster-demand';
   import { handsText } from '../../features/reactions/en';
   import { webinarText } from '../../features/webinars/en-live';
   import type { WebinarState } from '../../features/webinars/webinar.svelte';
@@ -37,6 +38,8 @@
 
   let search = $state('');
   let hasScrolled = $state(false);
+  /** How many pages of matches the node is asked for. */
+  let pages = $state(1);
   const requests = new Requests();
   const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search, roster.hands));
   const onStage = $derived(webinar.hasStage ? people.all.filter((one) => !webinar.isInAudience(one)) : []);
@@ -53,9 +56,17 @@
   );
   const key = ({ id }: Member): string => id;
   const invite = ({ id }: Member): void => void requests.run(webinar.invite(id));
+  const needsFloor = (member: Member): boolean =>
+    isHost && (member.may_unmute === true || !isPermitted('unmute', permissions.settings, member));
+
+  function toggleFloor({ id, may_unmute: hasFloor }: Member): void {
+    const { hostControls } = moderation;
+    void requests.run(hasFloor === true ? hostControls.mute([id]) : hostControls.askToUnmute([id]));
+  }
 
   // The list is sorted by name, so any row can be missing from a part of the roster.
-  $effect(() => (hasScrolled || search !== '' ? roster.demand.need() : undefined));
+  $effect(() => (hasScrolled && search === '' ? roster.demand.need() : undefined));
+  $effect(() => (search === '' ? undefined : roster.demand.search(search, pages * ROSTER_LIMIT)));
 </script>
 
 <div>
@@ -64,6 +75,7 @@
       type="search"
       class="text-input"
       bind:value={search}
+      oninput={() => ([pages, hasScrolled] = [1, false])}
       placeholder={peopleText.search}
       aria-label={peopleText.search}
       data-testid="search-people"
@@ -99,7 +111,7 @@
         <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={handsText.title} testid="hands">
           {#snippet row(member)}
             {@const handPlace = roster.handPlaces.get(member.id) ?? 0}
-            <PersonRow {roster} {webinar} {member} {menu} {handPlace} oninvite={isHost ? invite : undefined} />
+            <PersonRow {roster} {webinar} {member} {menu} {handPlace} oninvite={isHost ? invite : undefined} onfloor={needsFloor(member) ? toggleFloor : undefined} />
           {/snippet}
         </VirtualList>
       </Section>
@@ -115,7 +127,10 @@
       >
         {#snippet row(member)}<PersonRow {roster} {webinar} {member} {menu} />{/snippet}
       </VirtualList>
-      {#if people.all.length === 0 && !roster.isPartial}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+      {#if search !== '' && roster.isPartial && people.all.length >= pages * ROSTER_LIMIT}
+        <button type="button" class="button plain small" data-testid="more-people" onclick={() => (pages += 1)}>{peopleText.more}</button>
+      {/if}
+      {#if people.all.length === 0}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
     </Section>
   {/if}
   {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}

@@ -3,6 +3,7 @@
   import { isMuted, type Member } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
+  import { menuText } from '../../features/moderation/en';
   import { peopleText } from '../../features/participants/en';
   import PersonName from '../../features/participants/PersonName.svelte';
   import type { Roster } from '../../features/participants/roster.svelte';
@@ -25,13 +26,16 @@
     handPlace?: number;
     /** Adds a button that invites someone from a webinar's audience on stage. */
     oninvite?: ((member: Member) => void) | undefined;
+    /** Adds a button that gives the floor to someone who may not unmute, or takes it back. */
+    onfloor?: ((member: Member) => void) | undefined;
   }
 
-  let { roster, webinar, member, menu, handPlace = 0, oninvite }: Props = $props();
+  let { roster, webinar, member, menu, handPlace = 0, oninvite, onfloor }: Props = $props();
 
   const hasCamera = $derived(member.tracks.some((track) => track.source === 'camera' && track.muted !== true));
   const sharesScreen = $derived(member.tracks.some((track) => track.source === 'screen' && track.muted !== true));
   const muted = $derived(isMuted(member));
+  const hasFloor = $derived(member.may_unmute === true);
 </script>
 
 {#snippet state(icon: IconName, label: string, off = false)}
@@ -41,14 +45,14 @@
 {/snippet}
 
 <div class="person flex-row hover-fill" data-participant={member.id}>
-  <PersonName {roster} {member} note={member.stage === 'invited' ? webinarText.isInvited : undefined} />
+  <PersonName {roster} {member} note={member.stage === 'invited' ? webinarText.isInvited : hasFloor ? menuText.floor.has : undefined} />
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
     <span class="state raised" title={handsText.place(handPlace)} aria-label={handsText.place(handPlace)} role="img">
       <Icon name="hand" size={18} />{formatterFor(language).number(handPlace)}
     </span>
   {:else if member.hand_raised_at !== undefined}{@render state('hand', peopleText.handRaised)}{/if}
-  {#if !webinar.isInAudience(member)}
+  {#if !webinar.isInAudience(member) && !onfloor}
     {#if sharesScreen}{@render state('screen', peopleText.sharesScreen)}{/if}
     {@render state(muted ? 'mic-off' : 'mic', muted ? peopleText.muted : peopleText.unmuted, muted)}
     {@render state(
@@ -56,13 +60,22 @@
       hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
       !hasCamera,
     )}
-  {:else if oninvite && member.stage === undefined}
+  {:else if oninvite && webinar.isInAudience(member) && member.stage === undefined}
     <IconButton
       icon="up"
       label={webinarText.inviteOf(roster.nameOf(member))}
       look="hover-fill"
       testid="invite-hand"
       onclick={() => oninvite(member)}
+    />
+  {/if}
+  {#if onfloor}
+    <IconButton
+      icon={hasFloor ? 'mic-off' : 'mic'}
+      label={(hasFloor ? menuText.floor.takeFrom : menuText.floor.give)(roster.nameOf(member))}
+      look="hover-fill"
+      testid={hasFloor ? 'take-floor-back' : 'give-floor'}
+      onclick={() => onfloor(member)}
     />
   {/if}
   {@render menu(member)}

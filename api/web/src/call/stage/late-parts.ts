@@ -14,6 +14,7 @@ export { default as SpotlightNotice } from '../../features/moderation/SpotlightN
 export { default as AwayAnnouncement } from '../../features/participants/AwayAnnouncement.svelte';
 export { default as PollPrompt } from '../../features/polls/PollPrompt.svelte';
 export { default as HandNotices } from '../../features/reactions/HandNotices.svelte';
+export { default as BackstageBar } from '../../features/webinars/BackstageBar.svelte';
 export { default as EmptyStage } from '../../features/webinars/EmptyStage.svelte';
 export { default as StageBanner } from '../../features/webinars/StageBanner.svelte';
 export { default as StagePrompts } from '../../features/webinars/StagePrompts.svelte';

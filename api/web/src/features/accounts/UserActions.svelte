@@ -10,6 +10,7 @@
   import Menu from '../../ui/Menu.svelte';
   import type { MenuItem } from '../../ui/menu-item';
   import { saveFile } from '../../ui/save-file';
+  import CallsDialog from './CallsDialog.svelte';
   import ChooseUserDialog from './ChooseUserDialog.svelte';
   import { usersText as words } from './en-portal';
   import LinkDialog from './LinkDialog.svelte';
@@ -33,7 +34,7 @@
   const users = $derived(new Users(session.api));
   const isSelf = $derived(user.user_id === session.me.user_id);
   let isOpen = $state(false);
-  let dialog = $state<'role' | 'link' | 'disable' | 'remove' | 'erase' | undefined>();
+  let dialog = $state<'role' | 'calls' | 'link' | 'disable' | 'remove' | 'erase' | undefined>();
   /** The transfer can interrupt another dialog, which then returns and shows the result. */
   let isTransferring = $state(false);
   let transferred = $state('');
@@ -60,6 +61,7 @@
           icon: 'key',
           run: () => createLink().catch(onerror),
         },
+      { name: 'user-calls', label: words.calls.action, icon: 'camera', run: () => (dialog = 'calls') },
       { name: 'export-user', label: words.export.action, icon: 'download', run: () => save().catch(onerror) },
       !isOutsider(user) && {
         name: 'transfer-meetings',
@@ -172,6 +174,8 @@
     run={transfer}
     onclose={() => (isTransferring = false)}
   />
+{:else if dialog === 'calls'}
+  <CallsDialog {users} user={user.user_id} {name} {onclose} />
 {:else if dialog === 'link'}
   <ChooseUserDialog
     api={session.api}

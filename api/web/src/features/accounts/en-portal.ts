@@ -128,6 +128,13 @@ export const usersText = translated('users', {
     confirm: 'Transfer',
     done: (name: string, count: number) => `Meetings transferred to ${name}: ${number(count)}`,
   },
+  calls: {
+    action: 'Calls',
+    title: (name: string) => `Calls of ${name}`,
+    meeting: 'Meeting',
+    time: 'Time',
+    none: 'No calls',
+  },
   link: {
     action: 'Link to another user',
     title: (name: string) => `Link ${name} to another user`,

@@ -18,7 +18,7 @@
 
   async function start({ api, me }: Session, secret: MeetingSecret | undefined): Promise<void> {
     const options = { e2ee: secret !== undefined, guestsAllowed: me.policy?.meeting_defaults.guests_allowed ?? true };
-    const id = await api.createMeeting(text.landing.meetingName(me.name ?? ''), options);
+    const id = await api.createMeeting(text.landing.meetingName(me.name ?? ''), { ...options, groupsCanWork: true });
     if (secret !== undefined) saveSecret(id, secret);
     await api.startMeeting(id);
     location.assign(linkWith(joinLink(id), secret));

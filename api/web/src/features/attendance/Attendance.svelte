@@ -1,19 +1,21 @@
 <script lang="ts">
   // Who attended an occurrence and when, and which invitees were absent.
   import type { AttendanceList, HeldOccurrence, PersonAttendance, Recap, Visit } from '@plenary/client';
+  import { untrack } from 'svelte';
 
   import Card from '../../portal/Card.svelte';
   import DownloadButton from '../../portal/DownloadButton.svelte';
   import type { Save } from '../../portal/downloads';
   import Empty from '../../portal/Empty.svelte';
-  import { Paged } from '../../portal/paged.svelte';
+  import { type Page, Paged, readAll } from '../../portal/paged.svelte';
   import PagedTable from '../../portal/PagedTable.svelte';
   import PagedView from '../../portal/PagedView.svelte';
+  import SearchField from '../../portal/SearchField.svelte';
   import { portalText } from '../../text/portal';
   import { duration, time, zone } from '../../text/time';
   import Avatar from '../../ui/Avatar.svelte';
   import { attendanceText as words } from './en-portal';
-  import { secondsOf } from './selection';
+  import { matches, secondsOf } from './selection';
 
   let { recap, occurrence, save }: { recap: Recap; occurrence: HeldOccurrence; save: Save } = $props();
 
@@ -24,12 +26,28 @@
   const { columns } = words;
   let totals = $state.raw<AttendanceList | undefined>();
 
-  const listOf = (status: 'attended' | 'absent'): Paged<PersonAttendance> =>
-    new Paged(async (cursor) => {
-      const page = await recap.attendance(occurrence, { status, cursor, limit: PAGE });
+  let search = $state('');
+
+  function listOf(status: 'attended' | 'absent'): Paged<PersonAttendance> {
+    const read = async (cursor: string | undefined, limit = PAGE): Promise<Page<PersonAttendance>> => {
+      const page = await recap.attendance(occurrence, { status, cursor, limit });
       totals = page;
       return { items: page.people, next: page.next };
+    };
+    let everyone: Promise<PersonAttendance[]> | undefined;
+    return new Paged(async (cursor) => {
+      if (untrack(() => search) === '') return read(cursor);
+      const all = await (everyone ??= readAll((next) => read(next, 10 * PAGE)));
+      const [found, from] = [all.filter((one) => matches(one, search)), Number(cursor ?? 0)];
+      return { items: found.slice(from, from + PAGE), next: found.length > from + PAGE ? String(from + PAGE) : undefined };
     });
+  }
+
+  function find(text: string): void {
+    search = text;
+    for (const list of [attended, absent]) void list.reload();
+  }
+
   const [attended, absent] = [listOf('attended'), listOf('absent')];
   /** The policy can turn scores off. */
   const hasScores = $derived(attended.items.some(({ engagement }) => engagement !== null));
@@ -76,6 +94,7 @@
       save={() => download('joins.csv', 'visits')}
     />
   {/snippet}
+  <SearchField label={words.search} value={search} onsearch={find} />
   <PagedTable
     list={attended}
     label={words.title}

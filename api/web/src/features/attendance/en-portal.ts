@@ -1,5 +1,5 @@
 // English texts for the attendance of a meeting.
-import { number, people } from '../../text/english';
+import { counted, number, people } from '../../text/english';
 import { translated } from '../../text/translation';
 
 export const attendanceText = translated('attendance', {
@@ -15,5 +15,15 @@ export const attendanceText = translated('attendance', {
   guest: 'Guest',
   share: (percent: number) => `${number(percent)}%`,
   score: (points: number) => `${number(points)} of 100`,
+  search: 'Search by name or address',
+  series: {
+    title: 'All dates',
+    heading: (dates: number) => `Attendance on ${counted(dates, 'date')}`,
+    hint: 'The minutes of each date. An empty cell means that the person was not expected.',
+    attended: 'Attended',
+    absent: 'Absent',
+    order: 'Sort by',
+    orders: { name: 'Name', absent: 'Most absent', attended: 'Most attended' },
+  },
   moreVisits: (count: number) => `${number(count)} more`,
 });

@@ -1,12 +1,14 @@
 // Decides which occurrence and which parts of it the page shows.
 import { ApiError, type Period, type Recap } from '@plenary/client';
 
+import { folded } from '../../search/folding';
+
 /** The parts that an occurrence has only if somebody used them. */
 export const CONTENTS = ['chat', 'files', 'polls', 'questions', 'whiteboards', 'transcript'] as const;
 
 export type Content = (typeof CONTENTS)[number];
 
-export type Tab = 'overview' | 'attendance' | Content | 'quality';
+export type Tab = 'overview' | 'attendance' | 'series' | Content | 'quality';
 
 export interface Contents {
   present: Content[];
@@ -16,14 +18,14 @@ export interface Contents {
   slides?: 'some' | 'all' | undefined;
 }
 
-/** The occurrence that is nearest to the time `at`, or else the latest. `isExact` is false if `at` is outside of it. */
-export function occurrenceAt<T extends Period>(
+/** The occurrence that is nearest to the time `at`, or else the latest that was no preparation. `isExact` is false if `at` is outside of it. */
+export function occurrenceAt<T extends Period & { is_preparation?: boolean }>(
   all: readonly T[],
   at: string | null,
 ): { occurrence: T | undefined; isExact: boolean } {
   // A `+` in a time zone offset becomes a space unless it is escaped.
   const time = Date.parse(at?.replace(/ (?=\d\d:\d\d$)/u, '+') ?? '');
-  if (Number.isNaN(time)) return { occurrence: all.at(-1), isExact: true };
+  if (Number.isNaN(time)) return { occurrence: all.findLast((one) => one.is_preparation !== true) ?? all.at(-1), isExact: true };
   const distance = (one: T): number => Math.max(0, Date.parse(one.started_at) - time, time - Date.parse(one.ended_at));
   const least = Math.min(...all.map(distance));
   return { occurrence: all.findLast((one) => distance(one) === least), isExact: least === 0 };
@@ -62,4 +64,9 @@ export async function findContents(recap: Recap, period: Period): Promise<Conten
 
 export function secondsOf({ started_at: start, ended_at: end }: Period): number {
   return (Date.parse(end) - Date.parse(start)) / 1000;
+}
+
+/** Whether a person's name or address contains the text of a search. */
+export function matches({ name, email }: { name: string; email: string | null }, search: string): boolean {
+  return folded(`${name} ${email ?? ''}`).includes(folded(search));
 }

@@ -4,6 +4,7 @@
 
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import NewRooms from './NewRooms.svelte';
@@ -15,11 +16,12 @@
     breakouts: BreakoutState;
     roster: Roster;
     permissions: Permissions;
-    /** Called when the user has joined a room. */
+    whiteboards: WhiteboardState;
+    /** Called when the user has joined a room, or shows a group's result. */
     onentered: () => void;
   }
 
-  let { breakouts, roster, permissions, onentered }: Props = $props();
+  let { breakouts, roster, permissions, whiteboards, onentered }: Props = $props();
 </script>
 
 <div class="one-column" role="group" aria-label={breakoutsText.title}>
@@ -29,7 +31,7 @@
     <NewRooms {breakouts} />
   {:else}
     <RoomControls {breakouts} {permissions} />
-    <RoomBoard {breakouts} {roster} {onentered} />
+    <RoomBoard {breakouts} {roster} {permissions} {whiteboards} {onentered} />
   {/if}
 </div>
 

@@ -9,13 +9,23 @@
   import Section from '../../ui/Section.svelte';
   import Switch from '../../ui/Switch.svelte';
   import { menuText } from '../moderation/en';
+  import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import { roomPanelText } from './en-live';
   import PersonChip from './PersonChip.svelte';
 
-  let { breakouts, roster, onentered }: { breakouts: BreakoutState; roster: Roster; onentered: () => void } = $props();
+  interface Props {
+    breakouts: BreakoutState;
+    roster: Roster;
+    permissions: Permissions;
+    whiteboards: WhiteboardState;
+    onentered: () => void;
+  }
+
+  let { breakouts, roster, permissions, whiteboards, onentered }: Props = $props();
 
   const words = roomPanelText.manage;
   const SETTINGS = ['participants_choose', 'participants_may_return', 'assign_latecomers'] as const;
@@ -86,6 +96,27 @@
     },
   ];
 
+  /** What a group has worked on last. Showing it brings it into the main room, so the group must have returned. */
+  function resultOf(room: string | undefined): string | undefined {
+    if (room === undefined || breakouts.isOpen) return undefined;
+    const own = whiteboards.list.filter((one) => one.room === room && one.annotates === undefined);
+    return (own.find(({ shown }) => shown) ?? own.at(-1))?.id;
+  }
+
+  async function show(result: string): Promise<void> {
+    if (await run(whiteboards.client.show(result))) onentered();
+  }
+
+  /** Only what the main room denies can differ in a breakout room, and only if no policy locks it. */
+  const grantable = $derived(
+    (['draw', 'share_screen'] as const).filter(
+      (name) =>
+        permissions.isRegularHost &&
+        permissions.settings.denied.includes(name) &&
+        permissions.settings.policy?.locked.includes(`attendee_permissions.${name}`) !== true,
+    ),
+  );
+
   async function visit(room: string | undefined): Promise<void> {
     if (await run(client.enter(room))) onentered();
   }
@@ -96,13 +127,18 @@
   {#each places.slice(0, rendered) as { id, name } (id ?? '')}
     {@const people = breakouts.groups.get(id) ?? []}
     {@const shown = Math.max(perRoom, expanded.get(id) ?? 0)}
+    {@const result = resultOf(id)}
     <section class:over={over === (id ?? '')} aria-label={name} data-room={id ?? ''}>
       <header class="flex-row">
         <div class="wrap-text">
           <h3><bdi>{name}</bdi></h3>
           <p class="panel-hint">{people.length === 0 ? words.empty : breakoutsText.people(people.length)}</p>
         </div>
-        {#if breakouts.canEnter(id)}
+        {#if result !== undefined}
+          <button type="button" class="button plain small" aria-label={words.resultOf(name)} data-testid="show-result" onclick={() => void show(result)}>
+            {words.result}
+          </button>
+        {:else if breakouts.canEnter(id)}
           <button
             type="button"
             class="button plain small"
@@ -159,6 +195,14 @@
           on={breakouts.settings[setting]}
           testid={setting}
           onchange={(on) => run(client.change({ [setting]: on }))}
+        />
+      {/each}
+      {#each grantable as name (name)}
+        <Switch
+          label={roomPanelText.settings[name]}
+          on={permissions.settings.in_breakout_rooms?.includes(name) === true}
+          testid="rooms-{name}"
+          onchange={(on) => run(client.permit({ [name]: on }))}
         />
       {/each}
     </div>

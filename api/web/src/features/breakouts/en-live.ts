@@ -11,6 +11,7 @@ export const roomPanelText = {
     how: 'Assign participants',
     hows: { random: 'Assign randomly', manual: 'Assign manually', choose: 'Let participants choose a room' },
     create: 'Create rooms',
+    usePrepared: (count: number, day: string) => `Use the ${counted(count, 'group')} prepared for ${day}`,
   },
   manage: {
     rename: (room: string) => `Name of ${room}`,
@@ -26,6 +27,8 @@ export const roomPanelText = {
     distribute: 'Assign randomly',
     shuffle: 'Shuffle everyone',
     download: 'Download attendance',
+    result: 'Show result',
+    resultOf: (room: string) => `Show the result of ${room} to everyone`,
   },
   control: {
     time: 'Time limit',
@@ -44,5 +47,7 @@ export const roomPanelText = {
     participants_choose: 'People can choose their room',
     participants_may_return: 'People can return to the main room',
     assign_latecomers: 'Automatically assign people who join later',
+    draw: 'People can draw in their room',
+    share_screen: 'People can present in their room',
   },
 };

@@ -9,8 +9,9 @@
   import Card from '../../portal/Card.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
   import Stats from '../../portal/Stats.svelte';
+  import { instantOf, wallClock } from '../../portal/wall-clock';
   import { Requests } from '../../rest/requests.svelte';
-  import { dateTime } from '../../text/time';
+  import { dateTime, zone } from '../../text/time';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import Icon from '../../ui/Icon.svelte';
   import ChooseUserDialog from '../accounts/ChooseUserDialog.svelte';
@@ -24,6 +25,16 @@
   const requests = new Requests(administrationError);
   let view: { refresh: () => Promise<void> } | undefined = $state();
   let isTransferring = $state(false);
+
+  /** A link from a person's calls names one of them. */
+  let period = $state.raw<{ since?: string; until?: string }>(
+    Object.fromEntries([...new URLSearchParams(location.search)].filter(([name]) => name === 'since' || name === 'until')),
+  );
+
+  function choose(date: string): void {
+    const at = (time: string): string => instantOf({ date, time }, zone()).toISOString();
+    period = date === '' ? {} : { since: at('00:00'), until: at('23:59') };
+  }
 
   async function transfer({ id }: Choice): Promise<void> {
     await meetings.transfer(meeting, id);
@@ -89,8 +100,12 @@
         ]}
       />
       <Card title={qualityText.title} description={qualityText.intro}>
-        {#if one.meeting_type === 'recurring'}<p class="quiet">{qualityText.latestOccurrence}</p>{/if}
-        <MeetingQuality {api} {meeting} live={isLive} />
+        <label class="field day">
+          <span>{qualityText.day}</span>
+          <input class="text-input" type="date" value={period.since === undefined ? '' : wallClock(period.since, zone()).date} data-testid="quality-day" onchange={({ currentTarget }) => choose(currentTarget.value)} />
+        </label>
+        {#if one.meeting_type === 'recurring' && period.since === undefined}<p class="quiet">{qualityText.latestOccurrence}</p>{/if}
+        {#key period}<MeetingQuality {api} {meeting} {...period} live={isLive && period.until === undefined} />{/key}
       </Card>
     {/if}
   {/snippet}
@@ -107,6 +122,10 @@
 {/if}
 
 <style>
+  .day {
+    max-inline-size: 14rem;
+  }
+
   .back {
     justify-self: start;
     gap: 0.3rem;

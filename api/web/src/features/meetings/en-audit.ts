@@ -5,6 +5,7 @@ export const actions = {
   'meeting.update': "Changed a meeting's settings",
   'meeting.revoke_link': 'Revoked an invitation link',
   'meeting.start': 'Started a meeting',
+  'meeting.go_live': "Ended a webinar's backstage",
   'meeting.pause': 'Paused a meeting',
   'meeting.resume': 'Resumed a meeting',
   'meeting.end': 'Ended a meeting',

@@ -6,6 +6,7 @@ import { translated } from '../../text/translation';
 export const peopleText = translated('people', {
   title: 'People',
   search: 'Search by name',
+  more: 'Show more',
   nobodyFound: 'No matching participants.',
   /** Shown below a truncated list. */
   moreFound: (people: number) => `and ${number(people)} more. Search by name to find them.`,

@@ -7,12 +7,16 @@ export const ROSTER_LIMIT = 100;
 const KEEP_MS = 30_000;
 /** The roster can lag a second behind the list of speakers. */
 const SPEAKER_GRACE_MS = 1_500;
+/** A search is sent when typing pauses for this long. */
+const TYPING_MS = 200;
 
 export class RosterDemand {
   readonly #needs = new Set<{ count: number }>();
   #limit = ROSTER_LIMIT;
   /** The limit when the node last sent a roster. A node that lags is not asked for ever more. */
   #answered = ROSTER_LIMIT;
+  #search = '';
+  #searchTimer: ReturnType<typeof setTimeout> | undefined;
   #speakers: readonly string[] = [];
   /** The speakers for whom the part was enlarged. */
   #sought: { ids: string[]; count: number; release: (() => void) | undefined } | undefined;
@@ -40,9 +44,27 @@ export class RosterDemand {
     };
   }
 
+  /** Also asks for the first `count` participants whose names match, until the returned function is called. */
+  search(text: string, count: number): () => void {
+    const release = this.need(count);
+    this.#setSearch(text);
+    return () => {
+      release();
+      this.#setSearch('');
+    };
+  }
+
+  #setSearch(text: string): void {
+    clearTimeout(this.#searchTimer);
+    this.#searchTimer = setTimeout(() => {
+      this.#search = text;
+      this.#apply();
+    }, TYPING_MS);
+  }
+
   #apply(): void {
     this.#limit = Math.max(ROSTER_LIMIT, ...[...this.#needs].map(({ count }) => count));
-    this.meeting.limitRoster(this.#limit);
+    this.meeting.limitRoster(this.#limit, this.#search);
   }
 
   #unknownSpeakers(): string[] {

@@ -9,6 +9,7 @@
   import type { MenuAction } from '../../ui/menu-item';
   import { menuText, waitingText } from '../moderation/en';
   import { markedName } from '../participants/guests';
+  import { dayOf } from '../preparation/today';
   import { pollsText } from './en';
   import { pollPanelText as words } from './en-live';
   import { actionsOf, type PollAction } from './poll-actions';
@@ -113,6 +114,7 @@
       <p class="marks small-print">
         <strong>{words.status[poll.status]}</strong>
         {#if poll.earlier}<span>{words.earlier}</span>{/if}
+        {#if poll.status === 'draft' && poll.planned_for}<span>{dayOf(poll.planned_for)}</span>{/if}
         {#if isQuiz}<span>{words.quiz}</span>{/if}
         {#if poll.anonymous}<span>{pollsText.anonymous}</span>{:else if !isHost}<span>{words.named}</span>{/if}
       </p>

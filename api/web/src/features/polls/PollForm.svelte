@@ -15,9 +15,11 @@
     /** `isDraft`: save the poll without opening it. */
     onsave: (isDraft: boolean) => Promise<void>;
     oncancel: () => void;
+    /** False outside of a call, where a poll can only be saved. */
+    canStart?: boolean;
   }
 
-  let { poll, onsave, oncancel }: Props = $props();
+  let { poll, onsave, oncancel, canStart = true }: Props = $props();
 
   const words = pollPanelText.form;
 
@@ -159,10 +161,12 @@
   </label>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <div class="actions flex-row">
-    <button class="button small" data-testid="save-poll">{pollPanelText.start}</button>
+    <button class="button small" data-testid="save-poll">{canStart ? pollPanelText.start : pollPanelText.saveDraft}</button>
+    {#if canStart}
     <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
       {pollPanelText.saveDraft}
     </button>
+    {/if}
     <button type="button" class="button plain small" onclick={oncancel}>{text.activities.cancel}</button>
   </div>
 </form>

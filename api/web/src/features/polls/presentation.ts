@@ -1,11 +1,14 @@
 // Orders polls and their results for display. Pure.
 import type { PollInfo } from '@plenary/client';
 
+import { todayFirst } from '../preparation/today';
+
 const ORDER = { open: 0, draft: 1, closed: 2 };
 
-/** Open polls first, then drafts; each newest first. */
+/** Open polls first, then drafts, beginning with today's; each newest first. */
 export function inOrder(polls: readonly PollInfo[]): PollInfo[] {
-  return [...polls].sort((one, other) => ORDER[one.status] - ORDER[other.status] || (one.id < other.id ? 1 : -1));
+  const byDate = (one: PollInfo, other: PollInfo): number => (one.status === 'draft' ? todayFirst(one, other) : 0);
+  return [...polls].sort((one, other) => ORDER[one.status] - ORDER[other.status] || byDate(one, other) || (one.id < other.id ? 1 : -1));
 }
 
 export interface OptionResult {

@@ -5,6 +5,7 @@ import { translated } from '../../text/translation';
 export const qualityText = translated('quality', {
   title: 'Call quality',
   intro: "How well each participant's connection worked, worst first. The details show the cause and what to do.",
+  day: 'Date',
   latestOccurrence: 'The figures cover the latest occurrence of this series.',
   none: 'No measurements',
   noneHint: 'Participants appear here a few seconds after they join.',

@@ -18,13 +18,17 @@
     questions?: QuestionState;
     question: QuestionInfo;
     isHost?: boolean;
+    /** A presenter who may answer. */
+    isPanellist?: boolean;
   }
 
-  let { questions, question, isHost = false }: Props = $props();
+  let { questions, question, isHost = false, isPanellist = false }: Props = $props();
 
   /** Formatted as in the button's name, because voice control finds a button by its visible text. */
   const votes = $derived(formatterFor(language).number(question.votes));
   const own = $derived(question.own === true);
+  const isPublic = $derived(question.status === 'open' || question.status === 'answered');
+  const mayAnswer = $derived(isHost || (isPanellist && isPublic));
   const name = $derived(
     question.name === undefined ? questionsText.somebody : own ? questionsText.self(question.name) : question.name,
   );
@@ -60,14 +64,18 @@
       question: words.deleteQuestion,
       run: () => void run(client.delete(id)),
     };
-    if (!isHost) return own ? [remove] : [];
+    if (!mayAnswer) return own ? [remove] : [];
     if (status === 'dismissed')
       return [{ name: 'restore', label: words.restore, icon: 'undo', run: () => void run(client.restore(id)) }, remove];
     const label = question.answer === undefined ? words.writeAnswer : words.editAnswer;
-    return [
+    const answering: MenuAction =
       status === 'open'
         ? { name: 'answered-live', label: words.markAnswered, icon: 'check', run: () => void run(client.answer(id)) }
-        : { name: 'write-answer', label, icon: 'edit', run: startAnswer },
+        : { name: 'write-answer', label, icon: 'edit', run: startAnswer };
+    if (!isHost) return own ? [answering, remove] : [answering];
+    if (status === 'pending') return [answering, remove];
+    return [
+      answering,
       { name: 'dismiss-question', label: words.dismiss, icon: 'close', run: () => void run(client.dismiss(id)) },
       remove,
     ];
@@ -85,7 +93,7 @@
       class="votes centred"
       aria-pressed={question.voted === true}
       aria-label={questionsText.vote(question.votes)}
-      disabled={question.status === 'dismissed'}
+      disabled={!isPublic}
       data-testid="upvote"
       onclick={() => void run(questions.client.vote(question.id, question.voted !== true))}
     >
@@ -96,7 +104,7 @@
     <header>
       <p class="name wrap-text quiet">
         <bdi>{name}</bdi>
-        <GuestMark person={question} />{#if question.status === 'dismissed'}{` · ${questionsText.dismissed}`}{/if}
+        <GuestMark person={question} />{#if !isPublic}{` · ${question.status === 'pending' ? questionsText.pending : questionsText.dismissed}`}{/if}
       </p>
       {#if questions}
         <ActionMenu
@@ -116,7 +124,7 @@
     {:else if question.status === 'answered'}
       <p class="answer"><strong>{questionsText.answeredLive}</strong></p>
     {/if}
-    {#if questions && isHost && answer !== undefined}
+    {#if questions && mayAnswer && answer !== undefined}
       <form class="flex-fill tight-stack" onsubmit={(event) => void sendAnswer(event)}>
         <textarea
           class="text-area"
@@ -136,7 +144,17 @@
           </button>
         </div>
       </form>
-    {:else if isHost && question.status === 'open'}
+    {:else if questions && isHost && question.status === 'pending'}
+      {@const { client } = questions}
+      <div class="actions">
+        <button type="button" class="button small" data-testid="approve-question" onclick={() => void run(client.restore(question.id))}>
+          {questionsText.approve}
+        </button>
+        <button type="button" class="button plain small" data-testid="dismiss-pending" onclick={() => void run(client.dismiss(question.id))}>
+          {questionsText.dismiss}
+        </button>
+      </div>
+    {:else if mayAnswer && question.status === 'open'}
       <div class="actions">
         <button type="button" class="button plain small" data-testid="write-answer" onclick={() => void startAnswer()}>
           <Icon name="reply" size={18} />{questionsText.answer}

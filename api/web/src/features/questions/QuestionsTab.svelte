@@ -18,6 +18,8 @@
     $props();
 
   const isHost = $derived(canModerate(roster.self));
+  const isPanellist = $derived(roster.self?.role === 'presenter' && permissions.settings.presenters_answer === true);
+  const reviews = $derived(permissions.settings.review_questions === true);
   const denial = $derived(permissions.denial('ask'));
   const allowsAnonymity = $derived(isPermitted('ask_anonymously', permissions.settings, roster.self));
   /** A ticked box stays, so that nobody is named against their will. */
@@ -26,7 +28,8 @@
   /** Questions are rendered in batches, because hundreds would be slow on phones. */
   const STEP = 50;
   let room = $state(STEP);
-  const all = $derived(questions.list);
+  /** What waits for a review comes first, although it has no votes. */
+  const all = $derived(questions.list.toSorted((one, other) => Number(other.status === 'pending') - Number(one.status === 'pending')));
   /** The user's own questions stay visible, and so do questions being answered, even if votes push them down. */
   const shown = $derived(all.filter(({ id, own }, index) => index < room || own === true || questions.answers.has(id)));
 
@@ -84,9 +87,16 @@
     icon: questions.isEnabled ? 'block' : 'check',
     run: () => void run(questions.enable(!questions.isEnabled)),
   });
-  usePanelMenu(() =>
-    isHost ? [...(questions.isEnabled ? [asking] : []), ...(all.length > 0 ? [saving] : []), toggling] : [],
-  );
+  const reviewing: MenuAction = $derived({
+    name: 'toggle-review',
+    label: reviews ? words.turnOffReview : words.turnOnReview,
+    icon: 'check',
+    run: () => void run(questions.review(!reviews)),
+  });
+  usePanelMenu(() => {
+    const whileOn = questions.isEnabled ? [asking, ...(permissions.isRegularHost ? [reviewing] : [])] : [];
+    return isHost ? [...whileOn, ...(all.length > 0 ? [saving] : []), toggling] : [];
+  });
 </script>
 
 {#if !questions.isEnabled}
@@ -113,6 +123,7 @@
           data-testid="question-anonymous"
         />{words.anonymous}
       </label>{:else}<p class="quiet" data-testid="question-named">{words.named}</p>{/if}
+    {#if reviews && !isHost}<p class="quiet" data-testid="question-reviewed">{words.reviewed}</p>{/if}
     {#if needsName}<p role="status" data-testid="question-needs-name">{words.needsName}</p>{/if}
     <div class="control-row">
       <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === '' || needsName}>
@@ -127,7 +138,7 @@
 {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 <p class="visually-hidden quiet" role="status">{announcement}</p>
 {#each shown as question (question.id)}
-  <QuestionCard {questions} {question} {isHost} />
+  <QuestionCard {questions} {question} {isHost} {isPanellist} />
 {:else}
   {#if questions.isEnabled}<p class="empty quiet">{isHost ? words.noneForHosts : words.none}</p>{/if}
 {/each}

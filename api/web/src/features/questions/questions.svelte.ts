@@ -16,7 +16,7 @@ export class QuestionState {
   /** The number of questions that this host has not seen yet. */
   unseen = $state(0);
 
-  /** `onAsked` is called only for hosts. */
+  /** `onAsked` is called only for those who answer. */
   constructor(
     private readonly meeting: Meeting,
     onAsked: (question: string) => void,
@@ -28,7 +28,8 @@ export class QuestionState {
       this.hasMore = this.client.hasMore;
     });
     this.client.on('asked', (question) => {
-      if (!canModerate(meeting.me)) return;
+      const isPanellist = meeting.me?.role === 'presenter' && meeting.settings.presenters_answer === true;
+      if (!canModerate(meeting.me) && !isPanellist) return;
       this.unseen += 1;
       onAsked(question.text);
     });
@@ -36,6 +37,10 @@ export class QuestionState {
 
   async enable(enabled: boolean): Promise<void> {
     await this.meeting.rest('PATCH', '', { features: { questions_enabled: enabled } });
+  }
+
+  async review(reviews: boolean): Promise<void> {
+    await this.meeting.rest('PATCH', '', { webinar: { review_questions: reviews } });
   }
 
   export(): Promise<Blob> {

@@ -5,9 +5,10 @@
 
   import { usePage } from '../../portal/context';
   import CopyButton from '../../portal/CopyButton.svelte';
+  import { instantOf, wallClock } from '../../portal/wall-clock';
   import { errorMessage } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { dateTime } from '../../text/time';
+  import { dateTime, zone } from '../../text/time';
   import { SHARE_LEVELS, type ShareAccess } from './access';
   import AccessField from './AccessField.svelte';
   import { sharesText as words } from './en-portal';
@@ -26,6 +27,7 @@
   const AUDIENCES: ShareAudience[] = ['invitees', 'organisation', 'anyone'];
   const DAYS = [1, 7, 30, 90, 365];
   const DAY_MS = 24 * 3_600_000;
+  const ON_DATE = 'date';
 
   const page = usePage();
   /** Someone who may no longer host can only stop sharing. */
@@ -37,18 +39,20 @@
   const requests = new Requests(errorMessage);
   // The form starts with the current share, and starts again whenever that changes.
   let audience = $derived(share?.audience ?? 'invitees');
-  /** A number of days from now, the current expiry, or `null` for never. */
+  /** A number of days from now, the current expiry, `ON_DATE`, or `null` for never. */
   let expiry = $derived<number | string | null>(share === null ? 30 : share.expires_at);
   const current = $derived(share === null ? suggested : ((share.access ?? 'tracks') as ShareAccess));
   /** Kept apart from `current`, so that a new suggestion never replaces the host's choice. */
   let chosen = $state<ShareAccess | undefined>();
   const access = $derived(chosen ?? current);
+  let lastDay = $state('');
   let wasStopped = $state(false);
   let form: HTMLFormElement | undefined = $state();
   const isChanged = $derived(audience !== share?.audience || expiry !== share.expires_at || access !== current);
 
   async function save(): Promise<void> {
-    const end = typeof expiry === 'number' ? Date.now() + expiry * DAY_MS : expiry;
+    const fixed = expiry === ON_DATE ? instantOf({ date: lastDay, time: '23:59' }, zone()) : expiry;
+    const end = typeof fixed === 'number' ? Date.now() + fixed * DAY_MS : fixed;
     await show(await recordings.share(id, audience, end === null ? null : new Date(end), access));
   }
 
@@ -100,9 +104,16 @@
         <select data-testid="share-expiry" bind:value={expiry}>
           {#if share?.expires_at}<option value={share.expires_at}>{dateTime(share.expires_at)}</option>{/if}
           {#each DAYS as days (days)}<option value={days}>{words.inDays(days)}</option>{/each}
+          <option value={ON_DATE}>{words.onDate}</option>
           <option value={null}>{words.never}</option>
         </select>
       </label>
+      {#if expiry === ON_DATE}
+        <label class="field">
+          <span>{words.lastDay}</span>
+          <input class="text-input" type="date" required min={wallClock(new Date(), zone()).date} data-testid="share-last-day" bind:value={lastDay} />
+        </label>
+      {/if}
     </div>
     <small class="quiet">{words.nothingElse} {words.noEmail}</small>
   {/if}

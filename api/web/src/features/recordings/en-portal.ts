@@ -39,6 +39,8 @@ export const sharesText = translated('shares', {
   noEmail: 'Sharing sends no email. Copy the link, and send it yourself.',
   expiry: 'Access ends',
   inDays: (days: number) => plural(days, { one: `In ${number(days)} day`, other: `In ${number(days)} days` }),
+  onDate: 'On a date',
+  lastDay: 'Last day',
   never: 'Never',
   save: 'Save changes',
   newLink: 'The current public link will stop working.',

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // Edits who is invited to a meeting, and who of them is a co-host.
+  // Edits who is invited to a meeting, and who of them is a co-host or a presenter.
   import type { Invitee, Scheduling } from '@plenary/client';
 
   import Card from '../../portal/Card.svelte';
@@ -15,8 +15,10 @@
     people: Invitee[];
     scheduling: Scheduling;
     organizer: Pick<Invitee, 'id' | 'email'>;
-    /** Only hosts decide who is a co-host. */
+    /** Only hosts decide the roles. */
     assignsRoles: boolean;
+    /** The meeting is a webinar. */
+    hasPanel: boolean;
     sendsMail: boolean;
     invitesOutsiders: boolean;
     maySearch: boolean;
@@ -27,6 +29,7 @@
     scheduling,
     organizer,
     assignsRoles,
+    hasPanel,
     sendsMail,
     invitesOutsiders,
     maySearch,
@@ -93,13 +96,24 @@
     <ul class="bare-list">
       {#each people as person, position (person.id)}
         {@const name = labelOf(person)}
-        {@const isFixed = person.role === 'host' || (person.role === 'co_host' && !assignsRoles)}
+        {@const isFixed = person.role === 'host' || (person.role !== 'attendee' && !assignsRoles)}
         <li class="flex-row" data-testid="invitee">
           <PersonLine {person} />
           {#if isFixed}
             <span class="badge">{roles[person.role]}</span>
           {:else}
             {#if assignsRoles}
+              {#if hasPanel || person.role === 'presenter'}
+                <label class="flex-row">
+                  <input
+                    type="checkbox"
+                    bind:checked={() => person.role === 'presenter', (on) => (person.role = on ? 'presenter' : 'attendee')}
+                    aria-label={words.isPanellist(name)}
+                    data-testid="panellist"
+                  />
+                  {words.panellist}
+                </label>
+              {/if}
               <label class="flex-row">
                 <input
                   type="checkbox"

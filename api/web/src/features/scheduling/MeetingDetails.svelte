@@ -16,7 +16,10 @@
   import SecretCard from '../encryption/SecretCard.svelte';
   import PasswordLink from '../meetings/PasswordLink.svelte';
   import { deniedIn, kindOf } from '../moderation/presets';
-  import SlidesCard from '../slides/SlidesCard.svelte';
+  import { isPlannedFor } from '../preparation/dates';
+  import Materials from '../preparation/Materials.svelte';
+  import { Prepared } from '../preparation/prepared.svelte';
+  import Registrations from '../registrations/Registrations.svelte';
   import AddToCalendar from './AddToCalendar.svelte';
   import CancelMeeting from './CancelMeeting.svelte';
   import { schedulingText } from './en-portal';
@@ -57,6 +60,20 @@
   const kind = $derived(kinds[kindOf(deniedIn(meeting.attendee_permissions))].name);
   const organizer = $derived(details.list.organizer.name);
   const requests = new Requests(schedulingError);
+
+  // svelte-ignore state_referenced_locally
+  const prepared = new Prepared(api, details.meeting.id);
+  // svelte-ignore state_referenced_locally
+  if (details.canEdit) void requests.run(prepared.load());
+  /** What the rows of the dates don't show, apart from the later dates that they don't list yet. */
+  const undated = $derived(
+    prepared.where((date) => {
+      const [starts, moved] = [details.upcoming.map(({ id }) => id), meeting.recurrence?.moved];
+      if (date === undefined || moved === undefined) return true;
+      const isLater = details.hasMore && Date.parse(date) > Date.parse(starts.at(-1) ?? '');
+      return !isLater && !starts.some((start) => isPlannedFor(date, start, starts, moved));
+    }),
+  );
 
   async function startMeeting(): Promise<void> {
     await api.startMeeting(meeting.id, { keepScheduled: true });
@@ -172,10 +189,11 @@
     </Card>
     {#if meeting.e2ee && !hasEnded}
       <SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
-    {#if details.canEdit && !hasEnded && meeting.features.whiteboard_enabled}
-      <SlidesCard {api} meeting={meeting.id} />
+    {#if details.canEdit && (meeting.webinar?.registration ?? 'off') !== 'off'}<Registrations {api} {meeting} />{/if}
+    {#if meeting.recurrence}<Occurrences {details} {prepared} {sendsMail} recurrence={meeting.recurrence} />{/if}
+    {#if details.canEdit && !hasEnded}
+      <Materials {prepared} materials={undated} features={meeting.features} invitees={details.list.invitees} />
     {/if}
-    {#if meeting.recurrence}<Occurrences {details} {sendsMail} recurrence={meeting.recurrence} />{/if}
   </div>
   <Invitees
     list={details.list}

@@ -20,6 +20,7 @@
   import KindFields from './KindFields.svelte';
   import { withEncryption } from './kinds';
   import TimeFields from './TimeFields.svelte';
+  import WebinarFields from './WebinarFields.svelte';
 
   interface Props {
     scheduling: Scheduling;
@@ -134,6 +135,7 @@
   {#if meeting?.status !== 'ended'}
     <div class="people">
       <InviteeFields
+        hasPanel={kindOf(form.denied) === 'webinar'}
         bind:this={invitees}
         bind:people={form.people}
         {scheduling}
@@ -147,6 +149,10 @@
   {/if}
   <div class="options stack">
     <AccessFields bind:form {policy} hasPassword={meeting?.has_password ?? false} />
+    {#if kindOf(form.denied) === 'webinar' || meeting?.webinar}
+      {@const hasPassword = form.password !== '' || (meeting?.has_password === true && !form.removesPassword)}
+      <WebinarFields bind:form {hasPassword} {sendsMail} />
+    {/if}
     <AttendeeFields bind:form {policy} />
     {#if (initial.e2ee || hasRight(policy, 'encrypt')) && kindOf(form.denied) !== 'webinar'}
       <EncryptionFields

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The upcoming occurrences of a series. Hosts can move, cancel and restore each of them.
+  // The upcoming occurrences of a series. Hosts can prepare, move, cancel and restore each of them.
   import type { Occurrence, Recurrence } from '@plenary/client';
   import { tick } from 'svelte';
 
@@ -8,13 +8,25 @@
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
   import { dateTime, range } from '../../text/time';
+  import Dialog from '../../ui/Dialog.svelte';
+  import { isPlannedFor, plannedTimeOf } from '../preparation/dates';
+  import { preparationText } from '../preparation/en-portal';
+  import Materials from '../preparation/Materials.svelte';
+  import type { Materials as Found, Prepared } from '../preparation/prepared.svelte';
   import { schedulingText } from './en-portal';
   import { schedulingError } from './errors';
   import type { Details } from './meeting-details.svelte';
   import MoveOccurrence from './MoveOccurrence.svelte';
   import { type Row, rowsOf } from './occurrence-rows';
 
-  let { details, recurrence, sendsMail }: { details: Details; recurrence: Recurrence; sendsMail: boolean } = $props();
+  interface Props {
+    details: Details;
+    recurrence: Recurrence;
+    prepared: Prepared;
+    sendsMail: boolean;
+  }
+
+  let { details, recurrence, prepared, sendsMail }: Props = $props();
 
   const words = schedulingText.occurrences;
   const requests = new Requests(schedulingError);
@@ -22,6 +34,10 @@
   const rows = $derived(rowsOf(details.upcoming, recurrence, details.hasMore, Date.now()));
   const notifies = $derived(sendsMail && details.list.invitees.length > 0);
 
+  const starts = $derived(details.upcoming.map(({ id }) => id));
+  const materialsOf = ({ id }: Occurrence): Found => prepared.where((date) => isPlannedFor(date, id, starts, recurrence.moved));
+
+  let preparing = $state.raw<Occurrence | undefined>();
   let moving = $state.raw<Occurrence | undefined>();
   let cancelling = $state.raw<Occurrence | undefined>();
   let status = $state('');
@@ -57,6 +73,7 @@
     {#snippet actions()}<p class="quiet" role="status">{status}</p>{/snippet}
     <ul class="bare-list" tabindex="-1" aria-label={words.title} bind:this={list}>
       {#each rows as row (row.id)}
+        {@const { decks, polls, groups } = materialsOf(row)}
         <li class="wrap-row" data-testid="occurrence">
           <div class="when">
             <time datetime={row.start_time} class:cancelled={row.isCancelled}>
@@ -67,12 +84,16 @@
               <span class="badge warn">{words.moved}</span>
               <small class="quiet">{words.insteadOf(dateTime(row.movedFrom))}</small>
             {/if}
+            {#if decks.length + polls.length + groups.length > 0}
+              <small class="quiet" data-testid="prepared">{preparationText.summary(decks.length, polls.length, groups.length)}</small>
+            {/if}
           </div>
           {#if details.canEdit}
             <div class="control-row">
               {#if row.isCancelled}
                 {@render action(words.restore, row, 'restore-occurrence', () => restore(row))}
               {:else}
+                {@render action(words.prepare, row, 'prepare-occurrence', () => (preparing = row))}
                 {@render action(words.move, row, 'move-occurrence', () => (moving = row))}
                 {@render action(words.cancel, row, 'cancel-occurrence', () => (cancelling = row))}
               {/if}
@@ -89,7 +110,13 @@
     {/if}
   </Card>
 {/if}
-{#if moving}
+{#if preparing}
+  <Dialog title={preparationText.title(dateTime(preparing.start_time))} name="prepare" onclose={() => (preparing = undefined)}>
+    <div class="stack">
+      <Materials {prepared} materials={materialsOf(preparing)} features={meeting.features} invitees={details.list.invitees} date={plannedTimeOf(preparing.id, recurrence.moved)} />
+    </div>
+  </Dialog>
+{:else if moving}
   {@const { id } = moving}
   <MoveOccurrence
     occurrence={moving}

@@ -71,6 +71,23 @@ export const schedulingText = translated('scheduling', {
   rules,
   inZone: (text: string, zone: string) => `${text} (${zone})`,
   noMail: 'No mail server is set up here, so invitees get no email. Send them the invitation yourself.',
+  inGroups: { draw: 'Draw in breakout rooms', share_screen: 'Present in breakout rooms' },
+  webinar: {
+    title: 'Webinar',
+    backstage: 'Start backstage',
+    review_questions: 'Review questions first',
+    presenters_answer: 'Panellists can answer questions',
+    registration: 'Registration',
+    modes: { off: 'Not needed', automatic: 'Required', approval: 'Required, with approval' },
+    hints: {
+      backstage: 'Hosts and panellists get ready in private. Attendees wait until you go live.',
+      review_questions: 'Attendees see a question once a host has approved it.',
+      presenters_answer: 'In writing or live.',
+      registration: 'People who register get a personal link, a calendar entry and a reminder by email.',
+    },
+    needsMail: "Registration isn't available, because this server sends no email.",
+    needsGuests: 'Registration needs a meeting that admits guests and has no password.',
+  },
   roles: { host: 'Host', co_host: 'Co-host', presenter: 'Presenter', attendee: '' },
   form: {
     newTitle: 'Schedule a meeting',
@@ -131,6 +148,8 @@ export const schedulingText = translated('scheduling', {
         ? 'No one found. Enter an email address.'
         : `${format.number(count)} ${format.plural(count, { one: 'suggestion', other: 'suggestions' })}.`,
     added: (count: number) => (count === 0 ? 'No one new was added.' : `Added ${people(count)}.`),
+    panellist: 'Panellist',
+    isPanellist: (name: string) => `Panellist: ${name}`,
     coHost: 'Co-host',
     isCoHost: (name: string) => `Co-host: ${name}`,
     remove: (name: string) => `Remove ${name}`,
@@ -212,6 +231,7 @@ export const schedulingText = translated('scheduling', {
     feedLink: 'Subscribe to all your meetings instead',
   },
   occurrences: {
+    prepare: 'Prepare',
     title: 'Upcoming occurrences',
     moved: 'Moved',
     insteadOf: (when: string) => `Instead of ${when}`,

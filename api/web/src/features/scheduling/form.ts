@@ -1,10 +1,10 @@
 // The values of the scheduling form, and their conversion from and to the fields of a meeting.
-import type { Invitee, MeetingDefaults, MeetingPlan, PermissionName, PlannedMeeting, Recipient } from '@plenary/client';
+import type { Invitee, MeetingDefaults, MeetingPlan, PermissionName, PlannedMeeting, Recipient, WebinarSettings, BreakoutPermissions } from '@plenary/client';
 
 import { instantOf, isComplete, wallClock } from '../../portal/wall-clock';
 import { knownZone } from '../../text/time';
-import { deniedIn, PERMISSIONS } from '../moderation/presets';
-import { defaultsOf } from './kinds';
+import { deniedIn, kindOf, PERMISSIONS } from '../moderation/presets';
+import { defaultsOf, webinarOf } from './kinds';
 import { type Repeat, repeatOf, ruleOf, type Start } from './repeat';
 
 export const FEATURES = [
@@ -40,6 +40,9 @@ export interface Form {
   limit: number | null;
   /** The permissions that attendees lack. */
   denied: PermissionName[];
+  /** What attendees may do in breakout rooms, even if it is denied. */
+  inGroups: BreakoutPermissions;
+  webinar: WebinarSettings;
   e2ee: boolean;
   recording: Recording;
   privateChat: MeetingDefaults['private_chat'];
@@ -79,6 +82,8 @@ export function newForm(now: Date, zone: string, defaults = OPEN): Form {
     allowsGuests: defaults.guests_allowed,
     waitingRoom: defaults.waiting_room_enabled || defaults.guests_allowed ? 'uninvited' : 'off',
     ...defaultsOf(defaults),
+    inGroups: { draw: true, share_screen: true },
+    webinar: webinarOf(kindOf(defaultsOf(defaults).denied)),
     e2ee: false,
     recording: defaults.recording_enabled ? 'allowed' : 'off',
     privateChat: defaults.private_chat,
@@ -133,6 +138,8 @@ export function formOf(meeting: PlannedMeeting, people: Invitee[], readersZone: 
     waitingRoom: waitingRoomOf(meeting),
     limit: meeting.max_participants,
     denied: deniedIn(meeting.attendee_permissions),
+    inGroups: meeting.breakout_permissions ?? { draw: false, share_screen: false },
+    webinar: meeting.webinar ?? webinarOf('meeting'),
     e2ee: meeting.e2ee,
     recording: recordingOf(meeting),
     privateChat: meeting.private_chat ?? OPEN.private_chat,
@@ -170,6 +177,8 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
     require_host_approval: form.waitingRoom === 'everyone',
     ...(form.limit !== null && { max_participants: form.limit }),
     attendee_permissions: Object.fromEntries(PERMISSIONS.map((name) => [name, !form.denied.includes(name)])),
+    breakout_permissions: { ...form.inGroups },
+    webinar: { ...form.webinar },
     e2ee: form.e2ee,
     private_chat: form.privateChat,
     chat_history: form.chatHistory,
@@ -178,6 +187,7 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
     recording_config: { auto_record: form.recording === 'automatic' && !form.e2ee },
     participants: people.map(({ id }) => id),
     co_hosts: people.filter(({ role }) => role === 'co_host').map(({ id }) => id),
+    presenters: people.filter(({ role }) => role === 'presenter').map(({ id }) => id),
   };
 }
 
@@ -188,6 +198,7 @@ export function changesOf(form: Form, before: Form): MeetingPlan {
   // Saving must not undo what a host has changed in the call meanwhile.
   if (changes.attendee_permissions)
     changes.attendee_permissions = changedFields(changes.attendee_permissions, old.attendee_permissions);
+  if (changes.webinar) changes.webinar = changedFields(changes.webinar, old.webinar);
   return changes;
 }
 

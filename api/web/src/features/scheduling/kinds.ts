@@ -1,5 +1,5 @@
 // What the kind of a meeting fills into the form, within the policy. Pure.
-import type { MeetingDefaults, OwnPolicy, PermissionName } from '@plenary/client';
+import type { MeetingDefaults, OwnPolicy, PermissionName, WebinarSettings } from '@plenary/client';
 
 import { highestLimit } from '../moderation/limit';
 import { DENIED, deniedIn, type Kind, kindOf, KINDS, PERMISSIONS } from '../moderation/presets';
@@ -17,6 +17,12 @@ export function defaultsOf(defaults: MeetingDefaults): Pick<Form, 'denied' | 'li
   return { denied, limit: defaults.max_participants ?? LIMITS[kindOf(denied)] };
 }
 
+/** Registration is never preset, since it changes who can join. */
+export function webinarOf(kind: Kind): WebinarSettings {
+  const isOn = kind === 'webinar';
+  return { review_questions: isOn, presenters_answer: isOn, backstage: isOn, registration: 'off' };
+}
+
 export function ceilingOf(policy: OwnPolicy | undefined, isEncrypted: boolean): number {
   const locked = policy?.locked.includes('max_participants') ? policy.meeting_defaults.max_participants : undefined;
   return highestLimit({ locked: locked ?? undefined, isEncrypted });
@@ -30,7 +36,7 @@ export function permitsKind(policy: OwnPolicy | undefined, kind: Kind): boolean 
 /** The fields that change with the kind. `usual` is the waiting room to go back to after a webinar. */
 export function withKind(form: Form, kind: Kind, policy: OwnPolicy | undefined, usual: WaitingRoom): Partial<Form> {
   const denied = deniedFor(kind, policy);
-  const changes = { denied, limit: limitAfter(form, { denied, e2ee: form.e2ee }, policy) };
+  const changes = { denied, webinar: webinarOf(kind), limit: limitAfter(form, { denied, e2ee: form.e2ee }, policy) };
   // Nobody can admit thousands one by one, and attendees of a webinar can't disturb it.
   if (kind === 'webinar' && permits(policy, 'waiting_room_enabled', false)) return { ...changes, waitingRoom: 'off' };
   return kindOf(form.denied) === 'webinar' && form.waitingRoom === 'off' ? { ...changes, waitingRoom: usual } : changes;

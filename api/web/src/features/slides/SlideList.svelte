@@ -6,6 +6,7 @@
   import Icon from '../../ui/Icon.svelte';
   import { keepFocus } from '../../ui/keep-focus';
   import { hasFiles } from '../files/dropped-files';
+  import { dayOf } from '../preparation/today';
   import type { SlideImport } from './import.svelte';
   import { PDF_MEGABYTES } from './refusal';
   import { slideTexts } from './texts.svelte';
@@ -56,7 +57,7 @@
         <li class="wrap-row" data-testid="deck" data-ready={ready} data-pages={pages}>
           <div class="break-anywhere">
             <strong dir="auto">{deck.name}</strong>
-            <p class="field-hint">{isIncomplete ? words.incomplete(ready, pages) : words.count(pages)}</p>
+            <p class="field-hint">{isIncomplete ? words.incomplete(ready, pages) : words.count(pages)}{deck.planned_for === undefined ? '' : ` · ${dayOf(deck.planned_for)}`}</p>
           </div>
           <div class="control-row">{@render actions(deck, ready)}</div>
         </li>

@@ -90,7 +90,7 @@
 
   const id = untrack(() => whiteboard.id);
   const slides = untrack(() => new Slides(whiteboards.meeting));
-  const images = new SlideImages(slides, id);
+  const images = new SlideImages(slides, id, (number) => whiteboard.slides?.current?.page === number ? whiteboard.slides.key : undefined);
   const turns = new Turns(
     () => whiteboard.slides?.current?.page,
     (page) => slides.turn(id, page),
@@ -218,6 +218,9 @@
     for (const next of available.filter((one) => one > after).slice(0, PREFETCHED))
       images.load(next, 'small').catch(ignoreFailedRequest);
   });
+  /** The page that an attendee will probably need next. */
+  const upcoming = $derived(isShown && !isPresenter && page !== undefined && page === visible?.page && page < ready ? page + 1 : undefined);
+  $effect(() => (upcoming === undefined ? undefined : images.prefetch(upcoming)));
   onMount(() => () => {
     if (whiteboards.drawingOnSlides === id) whiteboards.drawingOnSlides = undefined;
   });

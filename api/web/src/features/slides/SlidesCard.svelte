@@ -10,36 +10,37 @@
   import PdfButton from './PdfButton.svelte';
   import SlideList from './SlideList.svelte';
 
-  let { api, meeting }: { api: Api; meeting: string } = $props();
+  interface Props {
+    api: Api;
+    meeting: string;
+    decks: readonly WhiteboardInfo[];
+    /** The start of the occurrence that new slides are for. */
+    date?: string;
+    onchange: () => void;
+  }
+
+  let { api, meeting: id, decks, date, onchange }: Props = $props();
 
   const words = whiteboardsText.actions;
   const requests = new Requests();
-  /** Derived, so that the list is not loaded again with each change of the meeting. */
-  const id = $derived(meeting);
-  let decks = $state.raw<readonly WhiteboardInfo[]>([]);
-
-  async function load(): Promise<void> {
-    const { whiteboards } = await api.inMeeting(id, 'GET', 'whiteboards');
-    decks = whiteboards.filter(({ slides }) => slides !== undefined);
-  }
-
-  const refresh = (): void => void requests.run(load());
+  /** Each date shows the progress of its own import. */
+  const key = $derived(date === undefined ? id : `${id} ${date}`);
 
   async function add(file: File): Promise<void> {
-    await importPdf(id, file, { slides: Slides.of(api, id), decks, onFirstPage: refresh });
+    // An import outlives a dialog, and can't read its props afterwards.
+    const [slides, plannedFor, refresh] = [Slides.of(api, id), date, onchange];
+    await importPdf(key, file, { slides, decks, plannedFor, onFirstPage: refresh });
     refresh();
   }
 
   async function remove(deck: string): Promise<void> {
     await api.inMeeting(id, 'DELETE', `whiteboards/${deck}`);
-    await load();
+    onchange();
   }
-
-  $effect(refresh);
 </script>
 
 <Card title={whiteboardsText.slides} testid="slides-card">
-  <SlideList {decks} latest={imports.get(id)} onfile={(file) => void add(file)}>
+  <SlideList {decks} latest={imports.get(key)} onfile={(file) => void add(file)}>
     {#snippet actions(deck, ready)}
       {#if ready > 0}<PdfButton slides={Slides.of(api, id)} {deck} hasAll />{/if}
       <ConfirmButton

@@ -10,6 +10,7 @@
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { todayFirst } from '../preparation/today';
   import { mayAddSlides, mayPresent } from '../whiteboards/decks';
   import { whiteboardsText } from '../whiteboards/en';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
@@ -38,7 +39,7 @@
   const slides = new Slides(meeting);
 
   const words = $derived(slideTexts.slides);
-  const decks = $derived(whiteboards.list.filter((one) => one.slides !== undefined));
+  const decks = $derived(whiteboards.list.filter((one) => one.slides !== undefined).sort(todayFirst));
   const latest = $derived(imports.get(meeting.id));
   let error = $state('');
   let isOpen = true;

@@ -13,6 +13,8 @@ export interface ImportTarget {
   slides: Pick<Slides, 'create' | 'add'>;
   /** The decks that the user may add pages to. */
   decks: readonly WhiteboardInfo[];
+  /** The start of the occurrence that a new deck is for. */
+  plannedFor?: string | undefined;
   /** Called when the deck can be presented. */
   onFirstPage?: (deck: string) => void;
 }
@@ -50,7 +52,7 @@ export class SlideImport {
     }
   }
 
-  async #add(pdf: Pdf, name: string, { slides, decks, onFirstPage }: ImportTarget): Promise<void> {
+  async #add(pdf: Pdf, name: string, { slides, decks, plannedFor, onFirstPage }: ImportTarget): Promise<void> {
     const { pages } = pdf;
     const begun = decks.find((deck) => deck.name === name && lacksPagesOf(deck, pages));
     [this.deck, this.done, this.total] = [begun?.id, begun?.slides?.ready ?? 0, pages];
@@ -58,7 +60,7 @@ export class SlideImport {
     const first = this.done + 1;
     // Render before creating the deck, so that a file that can't be rendered leaves nothing behind.
     let slide: RenderedSlide | undefined = await render(first);
-    const deck = (this.deck ??= await slides.create(name));
+    const deck = (this.deck ??= await slides.create(name, { plannedFor }));
     for (let page = first; slide !== undefined; page += 1) {
       const upload: Promise<void> = slides.add(deck, page, pages, slide).then(() => {
         this.done = page;

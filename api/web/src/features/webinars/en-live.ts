@@ -3,6 +3,12 @@ import { number } from '../../text/english';
 
 export const webinarText = {
   privacy: 'Other attendees see your name only if you write, go on stage, or turn on your microphone or camera.',
+  backstage: {
+    notice: "You're backstage. Attendees can't see or hear you, and nothing is recorded.",
+    goLive: 'Go live',
+    isLive: "You're live",
+    liveHint: 'Attendees can see and hear you now.',
+  },
   empty: 'No one is on stage yet.',
   invited:
     'The host invites you on stage. Everyone will see your name, and you can turn on your microphone and camera.',

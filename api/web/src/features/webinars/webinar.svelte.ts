@@ -7,6 +7,7 @@ import type { Roster } from '../participants/roster.svelte';
 
 export class WebinarState {
   readonly isWebinar = $derived.by(() => isWebinar(this.permissions.settings));
+  readonly isBackstage = $derived.by(() => this.permissions.settings.backstage === true);
   readonly isAttendee = $derived.by(() => this.isWebinar && (this.roster.self?.role ?? 'attendee') === 'attendee');
   /** Whether the user's room is divided into a stage and an audience. In a breakout room, all see each other. */
   readonly hasStage = $derived.by(() => this.isWebinar && this.roster.self?.breakout_room === undefined);

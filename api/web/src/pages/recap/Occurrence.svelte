@@ -5,6 +5,7 @@
   import Attendance from '../../features/attendance/Attendance.svelte';
   import { attendanceText } from '../../features/attendance/en-portal';
   import { findContents, type Tab, unlessRefused } from '../../features/attendance/selection';
+  import SeriesAttendance from '../../features/attendance/SeriesAttendance.svelte';
   import { ImageCache } from '../../features/files/image-cache';
   import type { Entry } from '../../features/meetings/entry.svelte';
   import { qualityText } from '../../features/quality/en-portal';
@@ -27,6 +28,7 @@
     meeting: string;
     occurrence: HeldOccurrence;
     isLatest: boolean;
+    hasSeveralDates: boolean;
     save: Save;
     /** The tab that the address names. */
     wanted: string | null;
@@ -34,9 +36,9 @@
     onopen: (address: string) => void;
   }
 
-  let { entry, meeting, occurrence, isLatest, save, wanted, addressOf, onopen }: Props = $props();
+  let { entry, meeting, occurrence, isLatest, hasSeveralDates, save, wanted, addressOf, onopen }: Props = $props();
 
-  const labels = { ...words.tabs, attendance: attendanceText.title };
+  const labels = { ...words.tabs, attendance: attendanceText.title, series: attendanceText.series.title };
   const recap = $derived(new Recap(entry.api, meeting));
   const images = $derived(new ImageCache({ read: (file) => recap.readFile(file) }));
   const recordingsApi = $derived(entry.recordingsApi());
@@ -65,6 +67,7 @@
     {@const tabs = [
       'overview',
       ...(isHost ? ['attendance'] : []),
+      ...(isHost && hasSeveralDates ? ['series'] : []),
       ...contents.present,
       ...(isHost ? ['quality'] : []),
     ] as Tab[]}
@@ -86,6 +89,8 @@
       <Overview api={recordingsApi} {meeting} {occurrence} {contents} {recordings} {analytics} />
     {:else if tab === 'attendance'}
       <Attendance {recap} {occurrence} {save} />
+    {:else if tab === 'series'}
+      <SeriesAttendance {recap} {save} />
     {:else if tab === 'chat'}
       <Chat {recap} {meeting} {occurrence} {images} {save} />
     {:else if tab === 'files'}

@@ -20,13 +20,17 @@
   let search = $state(location.search);
 
   const query = $derived(new URLSearchParams(search));
-  const { occurrences } = $derived(list);
+  /** A preparation is only for those who were there, and for hosts. */
+  const occurrences = $derived(list.occurrences.filter((one) => one.is_preparation !== true || (one.people ?? one.own_seconds) !== null));
   const { occurrence, isExact } = $derived(occurrenceAt(occurrences, query.get('at')));
   const place = $derived(occurrence === undefined ? 0 : occurrences.indexOf(occurrence));
   const link = $derived(linkTo(location.origin, meeting));
   const isSignedIn = $derived(entry.isKnown && !entry.api.person && !linkSession);
 
-  const timeOf = (one: HeldOccurrence): string => range(one.started_at, one.ended_at);
+  const timeOf = (one: HeldOccurrence): string => {
+    const time = range(one.started_at, one.ended_at);
+    return one.is_preparation === true ? words.preparation(time) : time;
+  };
 
   function addressOf(one: HeldOccurrence, tab: string | null): string {
     return `?${new URLSearchParams({ at: one.started_at, ...(tab !== null && { tab }) }).toString()}`;
@@ -91,7 +95,8 @@
       {entry}
       {meeting}
       {occurrence}
-      isLatest={place === occurrences.length - 1 && !list.is_live}
+      isLatest={occurrences.slice(place + 1).every((one) => one.is_preparation === true) && !list.is_live}
+      hasSeveralDates={occurrences.filter((one) => one.is_preparation !== true).length > 1}
       save={saverFor(list.meeting_name, occurrence)}
       wanted={query.get('tab')}
       addressOf={(tab) => addressOf(occurrence, tab)}

@@ -8,6 +8,7 @@ export const recapText = translated('recap', {
   join: 'Join now',
   openMeeting: 'Open the meeting',
   occurrence: 'Date',
+  preparation: (time: string) => `${time} (preparation)`,
   earlier: 'Earlier date',
   later: 'Later date',
   otherDate: "This meeting wasn't held at the time in the link. This is the nearest date.",

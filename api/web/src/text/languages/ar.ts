@@ -3403,6 +3403,12 @@ export const mail: MailTexts = {
   personal_link: 'هذا الرابط شخصي: كل من يفتحه ينضم باسمك.',
   encrypted:
     'هذا الاجتماع مشفّر تمامًا بين الأطراف. تحتاج أيضًا إلى الرابط الكامل أو عبارة المرور، وسيرسل المضيف ذلك على حدة.',
+  confirmation_subject: 'أكّد تسجيلك: {meeting}',
+  confirmation: 'أدخل أحدهم عنوان بريدك الإلكتروني للتسجيل في هذا الاجتماع.',
+  confirmation_link: 'تأكيد التسجيل',
+  confirmation_unwanted: 'الرابط صالح لمدة يومين. إذا لم تكن أنت، فتجاهل هذه الرسالة ولن يتم تسجيلك.',
+  registered_subject: 'تم تسجيلك: {meeting}',
+  registered: 'تم تسجيلك في هذا الاجتماع.',
   reminder_subject: 'يبدأ قريبًا: {meeting}',
   reminder: 'يبدأ هذا الاجتماع قريبًا.',
   change_subject: 'تم التعديل: {meeting}',

@@ -3559,6 +3559,12 @@ export const mail: MailTexts = {
   personal_link: 'Dieser Link ist persönlich: Wer ihn öffnet, nimmt unter Ihrem Namen teil.',
   encrypted:
     'Dieses Meeting ist Ende-zu-Ende-verschlüsselt. Sie brauchen zusätzlich den vollständigen Link oder die Passphrase. Diese Angabe erhalten Sie separat vom Host.',
+  confirmation_subject: 'Bestätigen Sie Ihre Anmeldung: {meeting}',
+  confirmation: 'Jemand hat Ihre E-Mail-Adresse eingegeben, um sich für dieses Meeting anzumelden.',
+  confirmation_link: 'Anmeldung bestätigen',
+  confirmation_unwanted: 'Der Link ist zwei Tage gültig. Wenn Sie das nicht waren, ignorieren Sie diese E-Mail: Sie werden nicht angemeldet.',
+  registered_subject: 'Sie sind angemeldet: {meeting}',
+  registered: 'Sie sind für dieses Meeting angemeldet.',
   reminder_subject: 'In Kürze: {meeting}',
   reminder: 'Dieses Meeting beginnt in Kürze.',
   change_subject: 'Geändert: {meeting}',

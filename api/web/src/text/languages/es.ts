@@ -3554,6 +3554,12 @@ export const mail: MailTexts = {
   personal_link: 'Este enlace es personal: cualquiera que lo abra se unirá en su nombre.',
   encrypted:
     'Esta reunión está cifrada de extremo a extremo. También necesita el enlace completo o la frase secreta, que el anfitrión envía por separado.',
+  confirmation_subject: 'Confirme su inscripción: {meeting}',
+  confirmation: 'Alguien ha introducido su dirección de correo para inscribirse en esta reunión.',
+  confirmation_link: 'Confirmar inscripción',
+  confirmation_unwanted: 'El enlace es válido durante dos días. Si no ha sido usted, ignore este correo: no se hará la inscripción.',
+  registered_subject: 'Inscripción confirmada: {meeting}',
+  registered: 'Su inscripción en esta reunión está confirmada.',
   reminder_subject: 'Empieza pronto: {meeting}',
   reminder: 'Esta reunión empieza pronto.',
   change_subject: 'Modificada: {meeting}',

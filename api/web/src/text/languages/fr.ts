@@ -3602,6 +3602,12 @@ export const mail: MailTexts = {
   personal_link: 'Ce lien est personnel\u00a0: toute personne qui l’ouvre participe sous votre identité.',
   encrypted:
     'Cette réunion est chiffrée de bout en bout. Il vous faut aussi le lien complet ou la phrase secrète, que l’hôte envoie séparément.',
+  confirmation_subject: 'Confirmez votre inscription : {meeting}',
+  confirmation: 'Quelqu’un a saisi votre adresse e-mail pour s’inscrire à cette réunion.',
+  confirmation_link: 'Confirmer l’inscription',
+  confirmation_unwanted: 'Le lien est valable deux jours. Si ce n’était pas vous, ignorez cet e-mail : aucune inscription ne sera faite.',
+  registered_subject: 'Inscription confirmée : {meeting}',
+  registered: 'Votre inscription à cette réunion est confirmée.',
   reminder_subject: 'Rappel\u00a0: {meeting}',
   reminder: 'Cette réunion commence bientôt.',
   change_subject: 'Modification\u00a0: {meeting}',

@@ -3386,6 +3386,12 @@ export const mail: MailTexts = {
   personal_link: 'このリンクはご本人専用です。他の人が開くと、あなたとして参加できてしまいます。',
   encrypted:
     'この会議はエンドツーエンドで暗号化されています。ホストから別途届く完全なリンクまたはパスフレーズも必要です。',
+  confirmation_subject: '登録を確認してください: {meeting}',
+  confirmation: 'この会議への登録に、あなたのメールアドレスが入力されました。',
+  confirmation_link: '登録を確認',
+  confirmation_unwanted: 'リンクの有効期間は 2 日間です。お心当たりがない場合は、このメールを無視してください。登録は行われません。',
+  registered_subject: '登録が完了しました: {meeting}',
+  registered: 'この会議への登録が完了しました。',
   reminder_subject: '【まもなく開始】{meeting}',
   reminder: 'この会議はまもなく始まります。',
   change_subject: '【変更】{meeting}',

@@ -3533,6 +3533,12 @@ export const mail: MailTexts = {
   personal_link: 'Este link é pessoal: quem o abrir entrará em seu nome.',
   encrypted:
     'Esta reunião tem criptografia de ponta a ponta. Você também precisa do link completo ou da frase secreta, que o anfitrião envia separadamente.',
+  confirmation_subject: 'Confirme sua inscrição: {meeting}',
+  confirmation: 'Alguém informou seu endereço de e-mail para se inscrever nesta reunião.',
+  confirmation_link: 'Confirmar inscrição',
+  confirmation_unwanted: 'O link é válido por dois dias. Se não foi você, ignore este e-mail: a inscrição não será feita.',
+  registered_subject: 'Inscrição confirmada: {meeting}',
+  registered: 'Sua inscrição nesta reunião está confirmada.',
   reminder_subject: 'Em breve: {meeting}',
   reminder: 'Esta reunião começa em breve.',
   change_subject: 'Alterada: {meeting}',
