@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { endMeeting, eventually, join, reload } from './lib/browser.mjs';
 import { chooseFile, colourOf, dropFile, pdfFile } from './lib/pdf.mjs';
 import { byId, click, says } from './lib/steps.mjs';
-import { addSlides, fromMore, has, isGone, joinAsHost, present, schedule, showsSlide, story, turn } from './lib/stories.mjs';
+import { addSlides, fromMore, has, isGone, joinAsHost, present, schedule, showsSlide, showsStrokes, story, turn } from './lib/stories.mjs';
 import { drag, shows } from './lib/whiteboards.mjs';
 
 /** pdf.js and the whiteboard's editor are larger than this, and all code of a call is smaller. */
@@ -34,13 +34,6 @@ async function seesSlide(page, number) {
   assert.ok(darkest < 64, `slide ${number} shows no text`);
   await says(page, 'slide-text', `Page ${number}`);
 }
-
-/** Waits until the drawing layer has, or lacks, visible strokes. */
-const showsStrokes = (page, expected) =>
-  eventually(`the slide ${expected ? 'has' : 'has no'} strokes`, page, (expected) => {
-    const canvas = document.querySelector('[data-testid=slides-tile] canvas.static');
-    return canvas?.width > 0 && canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some((value) => value > 0) === expected;
-  }, expected);
 
 const largeScripts = (page) =>
   page.evaluate((limit) => performance.getEntriesByType('resource').filter(({ name, decodedBodySize }) => name.endsWith('.js') && decodedBodySize > limit).length, LARGE_SCRIPT_BYTES);

@@ -53,6 +53,8 @@ async function askAndReact({ host, crowd, look }, attendee) {
     await showPanel(page, 'activities');
     await click(page, 'tab-questions');
   }
+  await click(host, 'approve-question');
+  await byId(attendee, 'question').waitFor();
   await crowd.send([rest('PUT', `questions/${await idOfCard(host, 'question')}/vote`)], { spreadMs: 5000 });
   for (const page of [host, attendee]) await showsNumbers(page, 'upvote', [SIZE]);
   await look(host, 'webinar-questions-host');
@@ -153,6 +155,8 @@ story(`a webinar with ${SIZE} scripted attendees`, async (site, t) => {
   await schedule(site, 'webinar', () => look(host, 'webinar-form'));
   await addSlides(site, PAGES);
   await joinAsHost(site);
+  await click(host, 'go-live');
+  await isGone(host, 'backstage');
   await startRecording(host);
   const [guest, listener] = [await attend(site, GUEST), await attend(site, LISTENER)];
 

@@ -11,8 +11,8 @@ import { CHECK_LIMITS } from './times.mjs';
 const ARRIVALS_PER_SECOND = 150;
 
 /** Starts three nodes with the default placement, standbys and limits. Two of them have the workers for 8,000 people. */
-export function startNodes() {
-  const settings = ['media.placement=room', 'http.warm_standby=true', 'media.workers=2'];
+export function startNodes(more = []) {
+  const settings = ['media.placement=room', 'http.warm_standby=true', 'media.workers=2', ...more];
   // On a machine that is busy with other tests, the nodes would refuse people.
   if (!CHECK_LIMITS) settings.push('media.soft_limit=0', 'media.hard_limit=0');
   return startCluster(3, ['--default-limits', ...settings.flatMap((setting) => ['--set', setting])]);

@@ -29,6 +29,8 @@ export async function startMailServer() {
       until(`${address} gets a mail with ${pattern}`, () =>
         mails.filter(({ recipient }) => recipient === address).flatMap(({ text }) => text.match(/https?:\S+/gu) ?? []).find((link) => pattern.test(link)),
       ),
+    /** The mails that this address has received. */
+    to: (address) => mails.filter(({ recipient }) => recipient === address),
     close: () => new Promise((resolve) => server.close(resolve)),
   };
 }

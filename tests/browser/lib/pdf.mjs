@@ -53,21 +53,21 @@ export function pdfOf(pages, { detailed = false, locked = false, portrait = fals
 export const pdfFile = (pages, { name = 'Lecture.pdf', ...options } = {}) => ({ name, mimeType: 'application/pdf', buffer: pdfOf(pages, options) });
 
 /** In the page. Firefox's driver takes only paths, and neither driver can drop a file. */
-function give({ name, mimeType, base64, isDropped }) {
+function give({ name, mimeType, base64, isDropped, within }) {
   const dataTransfer = new DataTransfer();
   dataTransfer.items.add(new File([Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))], name, { type: mimeType }));
   if (isDropped) {
     const drop = Object.defineProperty(new DragEvent('drop', { bubbles: true, cancelable: true }), 'dataTransfer', { value: dataTransfer });
     document.querySelector('[data-testid=stage]').dispatchEvent(drop);
   } else {
-    Object.assign(document.querySelector('[data-testid=slides-file]'), { files: dataTransfer.files }).dispatchEvent(new Event('change', { bubbles: true }));
+    Object.assign(document.querySelector(`${within} [data-testid=slides-file]`), { files: dataTransfer.files }).dispatchEvent(new Event('change', { bubbles: true }));
   }
 }
 
-/** Chooses a file in the list of slides. */
-export async function chooseFile(page, { buffer, ...file }) {
-  await page.locator('[data-testid=choose-slides][aria-disabled=false]').waitFor();
-  await page.evaluate(give, { ...file, base64: buffer.toString('base64'), isDropped: false });
+/** Chooses a file in the list of slides, which is within the element with this selector. */
+export async function chooseFile(page, { buffer, ...file }, within = 'body') {
+  await page.locator(`${within} [data-testid=choose-slides][aria-disabled=false]`).waitFor();
+  await page.evaluate(give, { ...file, base64: buffer.toString('base64'), isDropped: false, within });
 }
 
 /** Drops a file on the stage of a call. */

@@ -186,6 +186,10 @@ export async function startCluster(count, options = []) {
     async partition(parts) {
       await cluster('partition', parts);
     },
+    /** Puts a node's clock ahead by so many seconds. Needs the option `--faults`. */
+    async setClock(number, seconds) {
+      await cluster('clock', String(number), `+${seconds}s`);
+    },
     /** Moves everyone from a node to the others. */
     async drain(number) {
       await cluster('drain', String(number));

@@ -8,6 +8,7 @@ import { smallCamera } from './devices.mjs';
 import { launchFirefox } from './firefox.mjs';
 import { hall, rest, startNodes } from './hall.mjs';
 import { inspect } from './inspect.mjs';
+import { startMailServer } from './mailbox.mjs';
 import { addInterface } from './network.mjs';
 import { median, quantile, setting, sum } from './numbers.mjs';
 import { isInCall, pressShortcut, PANEL_KEYS } from './panels.mjs';
@@ -23,6 +24,8 @@ export const RECEIVERS = Math.min(50, Math.floor(SIZE / 2));
 export const HOST = 'Tess Varga';
 
 const BROWSERS = { Chromium: launch, Firefox: launchFirefox };
+/** Mails need the site's URL before the nodes start. The port is free, since the test has its own network namespace. */
+const MAIL_SITE_PORT = 8080;
 const OPTIONS = ['Red', 'Green', 'Blue'];
 
 /** In the page: `window.tapped` has the node of its session, the students that it was told of, and when slides were turned and shown. */
@@ -61,16 +64,19 @@ export const tapped = (page) => page.evaluate(() => window.tapped);
 
 /**
  * Starts nodes, a load balancer and a browser, in which the host signs up. The test never has the host's token, so it can act only
- * through the page. `prepare` is called for each page before it loads.
+ * through the page. `prepare` is called for each page before it loads. With `sendsMail`, `site.mail` is the nodes' mail server.
  */
-export async function startSite(t, launchBrowser, { prepare, ...context } = {}) {
-  const [cluster, browser] = await Promise.all([startNodes(), launchBrowser()]);
-  const proxy = await startProxy(cluster.nodes.map(({ origin }) => origin));
-  const site = { cluster, browser, pages: [] };
+export async function startSite(t, launchBrowser, { prepare, sendsMail = false, ...context } = {}) {
+  const mail = sendsMail ? await startMailServer() : undefined;
+  const settings = mail ? [`http.url=http://127.0.0.1:${MAIL_SITE_PORT}`, `mail.smtp=${mail.url}`, 'mail.from=plenary@school.example'] : [];
+  const [cluster, browser] = await Promise.all([startNodes(settings), launchBrowser()]);
+  const proxy = await startProxy(cluster.nodes.map(({ origin }) => origin), mail && MAIL_SITE_PORT);
+  const site = { cluster, browser, mail, pages: [] };
   t.after(async () => {
     await site.crowd?.close();
     await browser.close();
     proxy.stop();
+    await mail?.close();
     await cluster.stop();
   });
   /** Opens a link in a browser of somebody else. */
@@ -90,12 +96,12 @@ export async function startSite(t, launchBrowser, { prepare, ...context } = {}) 
 }
 
 /** Declares a test for each browser. `play` gets the site, whose `look` inspects a page in Chromium. */
-export function story(title, play) {
+export function story(title, play, options = {}) {
   addInterface();
   for (const name of (process.env.BROWSERS ?? 'Chromium,Firefox').split(',')) {
     assert.ok(name in BROWSERS, `BROWSERS: expected Chromium or Firefox, not ${name}`);
     test(`${title} in ${name}`, { timeout: 900_000 + 200 * SIZE }, async (t) => {
-      const site = await startSite(t, BROWSERS[name], { prepare: (page) => page.addInitScript(tap) });
+      const site = await startSite(t, BROWSERS[name], { prepare: (page) => page.addInitScript(tap), ...options });
       const inspects = name === 'Chromium';
       const problems = [];
       site.look = async (page, view) => void (inspects && problems.push(...(await inspect(page, `${view}-${SIZE}`))));
@@ -203,6 +209,13 @@ export async function startRecording(host) {
   await click(host, 'start-recording');
   await byId(host, 'recording-indicator', '[data-state=active]').waitFor();
 }
+
+/** Waits until the drawing layer of the slide has, or lacks, visible strokes. */
+export const showsStrokes = (page, expected) =>
+  eventually(`the slide ${expected ? 'has' : 'has no'} strokes`, page, (expected) => {
+    const canvas = document.querySelector('[data-testid=slides-tile] canvas.static');
+    return canvas?.width > 0 && canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data.some((value) => value > 0) === expected;
+  }, expected);
 
 export const showsSlide = (page, number) => byId(page, 'slide', `[data-page="${number}"]`).waitFor();
 
