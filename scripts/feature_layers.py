@@ -27,7 +27,7 @@ LAYERS = [
     "chat+files+whiteboards polls questions streams",
     "attendance placement",
     "breakouts+captions+codes+livekit+meetings+moderation+participants+platforms+policies+recordings",
-    "accounts integrations stays webinars",
+    "accounts integrations registrations stays webinars",
     "handover profiles",
     "nodes",
     "privacy",
