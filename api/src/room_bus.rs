@@ -1,5 +1,5 @@
-//! The room bus carries transient notices within a meeting: typing indicators, data messages, key messages and
-//! whiteboard drawings.
+//! The room bus carries transient notices within a meeting: typing indicators, real-time text, data messages, key
+//! messages and whiteboard drawings.
 //!
 //! A node passes a notice to its own sessions and to the other nodes that serve the meeting. Notices are never stored
 //! or retried, and are dropped if they can't be delivered immediately. Data that must arrive belongs in the directory.
@@ -54,8 +54,13 @@ pub enum NoticeContent {
         /// Whether they are typing.
         active: bool,
     },
-    /// A notification that is forwarded to clients unchanged: a data message or an interim caption.
+    /// A notification that is forwarded to clients unchanged: a data message, an interim caption or real-time text.
     Data {
+        /// The notification for clients in JSON, without its frame.
+        push: Arc<str>,
+    },
+    /// Like `Data`, for a line of real-time text that has just been finished.
+    TypedLine {
         /// The notification for clients in JSON, without its frame.
         push: Arc<str>,
     },
@@ -128,7 +133,7 @@ impl RoomNotice {
                 NoticeContent::LiveKit(LiveKitNotice::Reply { response, .. }) => {
                     response.as_ref().map_or(0, |bytes| 4 * bytes.len())
                 }
-                NoticeContent::Data { push } => push.len(),
+                NoticeContent::Data { push } | NoticeContent::TypedLine { push } => push.len(),
                 NoticeContent::Keys { messages } => messages.iter().map(|one| KEY_ENVELOPE + one.data.len()).sum(),
                 NoticeContent::Drawn { elements, .. } => {
                     elements.iter().map(|one| ENVELOPE + one.json.as_ref().map_or(0, |json| json.len())).sum()
@@ -202,7 +207,10 @@ impl RoomBus {
         };
         let listeners = meeting.sessions.values().filter(is_for);
         // These are limited per sender instead, so that other traffic in the room can't make them disappear.
-        if !matches!(notice.content, NoticeContent::Keys { .. } | NoticeContent::LiveKit(_)) {
+        if !matches!(
+            notice.content,
+            NoticeContent::Keys { .. } | NoticeContent::TypedLine { .. } | NoticeContent::LiveKit(_)
+        ) {
             let count = u32::try_from(listeners.clone().count()).unwrap_or(u32::MAX);
             let kibibytes = u32::try_from(notice.size().div_ceil(1024)).unwrap_or(u32::MAX);
             let cost = (COST + COST_PER_LISTENER.saturating_mul(count)).saturating_mul(kibibytes);
@@ -360,6 +368,16 @@ mod tests {
         let keys = RoomNotice { content: NoticeContent::Keys { messages }, ..notice(None) };
         (0..199).for_each(|_| bus.deliver(&keys, now));
         assert_eq!(received(&mut listeners[0]), 199);
+    }
+
+    #[test]
+    fn a_finished_line_arrives_while_the_room_is_at_its_limit() {
+        let (bus, now) = (RoomBus::default(), Instant::now());
+        let mut listeners: Vec<Listener> = (2..1002).map(|who| listen(&bus, who)).collect();
+        (0..100).for_each(|_| bus.deliver(&notice(None), now));
+        received(&mut listeners[0]);
+        bus.deliver(&RoomNotice { content: NoticeContent::TypedLine { push: "{}".into() }, ..notice(None) }, now);
+        assert_eq!(received(&mut listeners[0]), 1);
     }
 
     #[test]

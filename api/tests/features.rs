@@ -34,6 +34,7 @@ mod privacy;
 pub(crate) mod profiles;
 mod quality;
 mod questions;
+mod real_time_text;
 mod recordings;
 mod refusals;
 mod registrations;

@@ -39,6 +39,9 @@ pub struct CaptionInfo {
     /// If true, the text is provisional. The speaker's next line replaces it, or removes it if that line is empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub interim: bool,
+    /// The speaker typed the line instead of speaking. Clients in the room also get it as `real_time_text`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub real_time_text: bool,
 }
 
 /// The source of a caption.

@@ -15,6 +15,7 @@ use crate::polls::PollList;
 use crate::quality::ConnectionChange;
 use crate::questions::QuestionList;
 use crate::reactions::ReactionCount;
+use crate::real_time_text::RealTimeTextInfo;
 use crate::recordings::{ConsentList, RecordingList};
 use crate::reply::{IceServer, PoolSize};
 use crate::streams::StreamNotice;
@@ -262,6 +263,9 @@ pub enum Push {
     },
     /// Earlier captions were deleted. The remaining ones are at `GET /api/meeting/:id/captions`.
     CaptionsChanged,
+    /// Another participant in the room types instead of speaking. Show the text as it changes, and announce only
+    /// finished lines to screen readers.
+    RealTimeText(RealTimeTextInfo),
     /// People in the same room reacted. Show each reaction for a few seconds.
     Reactions {
         /// The reactions collected over about half a second.

@@ -8,6 +8,7 @@ use serde_json::{Map, Value};
 
 use crate::encryption::KeyMessage;
 use crate::participants::{SourceName, TrackInfo};
+use crate::real_time_text::RealTimeTextUpdate;
 
 /// The frame of a request.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -164,6 +165,9 @@ pub enum Request {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         to: Option<String>,
     },
+    /// Types instead of speaking, which needs the permission to unmute: see *Real-time text*. The others in the room
+    /// receive a `real_time_text` notification. The reply is `ok`.
+    RealTimeText(RealTimeTextUpdate),
     /// Sends application data, such as a pointer position, to all other participants or to one of them. They receive a
     /// `data` notification. The message is not stored and can be lost: see *Data messages*. The reply `ok` means that
     /// the node has forwarded it.

@@ -8,11 +8,11 @@ use plenary_protocol::{
     Joined, KeyMessage, LiveCaptionsInfo, MeetingInfo, MeetingSettings, MeetingState, Member, MessageReaction,
     MoveReason, OfferedTrack, PausedPicture, PermissionName, PollInfo, PollKindName, PollList, PollOptionInfo,
     PollResults, PollState, Pool, PoolSize, ProtocolError, Push, PushFrame, QuestionInfo, QuestionList, QuestionState,
-    ReactionCount, RecordingInfo, RecordingList, RecordingState, Reply, ReplyFrame, Request, RequestFrame,
-    ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame, SlideInfo, SlidesInfo, SlotAnnouncement,
-    SourceName, StageName, StandbyNode, StreamInfo, StreamNotice, StreamState, StreamTargetInfo, StreamTargetState,
-    TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage,
-    WantedTrack, WhiteboardInfo, accept,
+    ReactionCount, RealTimeTextInfo, RealTimeTextUpdate, RecordingInfo, RecordingList, RecordingState, Reply,
+    ReplyFrame, Request, RequestFrame, ResultsForName, ResumedSession, Resumption, RosterChange, ServerFrame,
+    SlideInfo, SlidesInfo, SlotAnnouncement, SourceName, StageName, StandbyNode, StreamInfo, StreamNotice, StreamState,
+    StreamTargetInfo, StreamTargetState, TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor,
+    WaitingPerson, WaitingRoomMessage, WantedTrack, WhiteboardInfo, accept,
 };
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_assert_eq, prop_oneof, proptest};
@@ -692,6 +692,7 @@ fn recordings_and_captions() {
         language: Some(text("en")),
         source: CaptionSourceName::Speech,
         interim: false,
+        real_time_text: false,
     };
     push(
         Push::Captions { captions: vec![caption] },
@@ -700,6 +701,23 @@ fn recordings_and_captions() {
                  "start": "2025-07-30T10:05:00Z", "end": "2025-07-30T10:05:02Z", "language": "en", "source": "speech"}]}),
     );
     push(Push::CaptionsChanged, &json!({"v": 1, "seq": 3, "type": "captions_changed"}));
+}
+
+#[test]
+fn real_time_text() {
+    let update =
+        RealTimeTextUpdate { line: 42, text: text("Good mor"), finished: false, repeated: false, breakout_room: None };
+    request(
+        Request::RealTimeText(update),
+        &json!({"v": 1, "id": 7, "type": "real_time_text", "line": 42, "text": "Good mor"}),
+    );
+    let (participant, name) = (text("participant_1"), text("Ada"));
+    let line = RealTimeTextInfo { participant, name, unverified: false, line: 42, text: text("Hi"), finished: true };
+    push(
+        Push::RealTimeText(line),
+        &json!({"v": 1, "seq": 3, "type": "real_time_text", "participant": "participant_1", "name": "Ada",
+            "line": 42, "text": "Hi", "finished": true}),
+    );
 }
 
 #[test]

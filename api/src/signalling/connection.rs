@@ -10,6 +10,7 @@ mod moving;
 mod output;
 mod preparing;
 mod queueing;
+mod real_time_text;
 mod rest;
 mod waiting;
 mod wake;
@@ -129,10 +130,11 @@ pub(crate) struct Connection<Tx, Rx> {
     /// Notices from the room bus.
     notices: Option<Listener>,
     weak_connections: Option<watch::Receiver<WeakInMeeting>>,
-    /// The rate limit state for notices and for data messages. Each field holds the time when all earlier messages of
-    /// its kind would have been sent at the allowed rate.
+    /// The rate limit state for notices, data messages and real-time text. Each field holds the time when all earlier
+    /// messages of its kind would have been sent at the allowed rate.
     notices_paid_at: Instant,
     data_paid_at: Instant,
+    text_paid_at: Instant,
     /// The number of data messages that the client has broadcast.
     data_sent: u32,
     /// The client's open whiteboards. Absent until it uses one.
@@ -229,6 +231,7 @@ where
             weak_connections: None,
             notices_paid_at: now(),
             data_paid_at: now(),
+            text_paid_at: now(),
             data_sent: 0,
             whiteboards: None,
             whiteboard_requests: FuturesOrdered::new(),

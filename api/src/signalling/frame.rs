@@ -126,6 +126,7 @@ pub(super) fn reply_to_viewer(request: &Request) -> Option<Reply> {
         Request::Hand { .. }
             | Request::Attributes { .. }
             | Request::Typing { .. }
+            | Request::RealTimeText(_)
             | Request::Data { .. }
             | Request::E2ee { .. }
             | Request::Draw { .. }

@@ -16,6 +16,7 @@ mod end;
 mod events;
 mod media;
 mod quality;
+mod real_time_text;
 mod replies;
 mod requests;
 mod rest;
@@ -35,6 +36,7 @@ use plenary_protocol::{
 };
 use serde_json::Value;
 
+pub(crate) use self::real_time_text::TypedText;
 use self::replies::{Awaits, PendingReply};
 pub(crate) use self::rest::RestRequest;
 use self::savings::ClientSavings;
@@ -101,6 +103,16 @@ pub(crate) enum Output {
         /// The only recipient.
         to: Option<ParticipantId>,
     },
+    /// Show the room a line of real-time text that is unfinished or repeated. The result goes to
+    /// [`Session::handle_decided`].
+    TypedText {
+        /// The id of the request.
+        id: u64,
+        typed: TypedText,
+    },
+    /// Show the room a line that has just been finished, and store it like speech. The result goes to
+    /// [`Session::handle_proposed`].
+    TypedLine(TypedText),
     /// Send a data message to everyone, or to one participant. The result goes to [`Session::handle_decided`].
     Data {
         /// The id of the request.
@@ -472,7 +484,7 @@ impl Session {
                 let (participant, active, private) = (from.to_string(), *active, to.is_some());
                 self.push(Push::Typing { participant, active, private });
             }
-            NoticeContent::Data { push } => self.push_shared(Arc::clone(push)),
+            NoticeContent::Data { push } | NoticeContent::TypedLine { push } => self.push_shared(Arc::clone(push)),
             NoticeContent::Keys { messages } => self.receive_keys(*from, messages),
             // Ignored here: sessions receive drawings from the node's open whiteboards instead.
             NoticeContent::Drawn { .. } => {}

@@ -114,6 +114,8 @@ fn replies(outputs: &[Output]) -> Vec<u64> {
         | Output::Media(_)
         | Output::Lists
         | Output::Activities(_)
+        | Output::TypedText { .. }
+        | Output::TypedLine(_)
         | Output::Close { .. } => None,
     };
     outputs.iter().filter_map(reply).collect()

@@ -35,6 +35,8 @@ pub enum CaptionSource {
     Person,
     /// An application.
     Program,
+    /// The speaker, who typed instead of speaking.
+    RealTimeText,
 }
 
 /// The speech recognition settings of a meeting. The record exists only while recognition is on.

@@ -235,7 +235,8 @@ impl Transcriber {
 fn captioned_times(state: &State, recording: &Recording) -> BTreeMap<ParticipantId, Vec<Range<u64>>> {
     let mut times: BTreeMap<ParticipantId, Vec<Range<u64>>> = BTreeMap::new();
     for (_, line) in state.captions(recording.meeting).filter(|(_, line)| line.belongs_to(recording)) {
-        if let Some(speaker) = line.participant {
+        // Someone who types may speak at the same time.
+        if let Some(speaker) = line.participant.filter(|_| line.source != CaptionSource::RealTimeText) {
             let [start, end] = [line.start, line.end].map(|at| at.millis_since(recording.started_at));
             times.entry(speaker).or_default().push(start..end.max(start));
         }

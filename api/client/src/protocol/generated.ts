@@ -38,6 +38,8 @@ export interface CaptionInfo {
   name: string;
   /** The speaker's participant id. Absent if it is not known. */
   participant?: string;
+  /** The speaker typed the line instead of speaking. Clients in the room also get it as `real_time_text`. */
+  real_time_text?: boolean;
   /** The source of the caption. */
   source: CaptionSourceName;
   /** When the first word began, as an RFC 3339 time in UTC. */
@@ -585,6 +587,7 @@ export type Push =
   | (StreamNotice & { type: 'stream' })
   | { captions: CaptionInfo[]; type: 'captions' }
   | { type: 'captions_changed' }
+  | (RealTimeTextInfo & { type: 'real_time_text' })
   | { reactions: ReactionCount[]; type: 'reactions' }
   | { state: MeetingState; type: 'meeting' }
   | (Close & { type: 'closed' });
@@ -646,6 +649,36 @@ export interface ReactionCount {
   participant?: string;
   /** An emoji. */
   reaction: string;
+}
+
+/** The current state of a line that another participant types. */
+export interface RealTimeTextInfo {
+  /** The line is complete. Ignore any later notification about it. */
+  finished?: boolean;
+  /** Identifies the line among those of its typist. */
+  line: number;
+  /** The typist's name. */
+  name: string;
+  /** The typist's participant id. */
+  participant: string;
+  /** The whole line so far. Empty if it was erased. */
+  text: string;
+  /** The typist is a guest. */
+  unverified?: boolean;
+}
+
+/** The current state of a line that the client types. */
+export interface RealTimeTextUpdate {
+  /** The id of the breakout room for which the line is meant; absent for the main room. If the participant is in another room by now, the line is refused. */
+  breakout_room?: string;
+  /** The line is complete, and no longer changes. */
+  finished?: boolean;
+  /** A random number that identifies the line. */
+  line: number;
+  /** The finished line was sent before. It is forwarded again for those who have missed it, but not stored again. */
+  repeated?: boolean;
+  /** The whole line so far: at most 500 characters, or 3,000 bytes of ciphertext. Empty if it was erased. */
+  text: string;
 }
 
 /** A recording. `GET /api/meeting/:id/recordings/:recording_id` returns its contents. */
@@ -710,6 +743,7 @@ export type Request =
   | { reaction: string; type: 'react' }
   | { body?: unknown; idempotency_key?: string; method?: string; path?: string; type: 'rest' }
   | { active?: boolean; to?: string; type: 'typing' }
+  | (RealTimeTextUpdate & { type: 'real_time_text' })
   | { payload?: unknown; to?: string; topic: string; type: 'data' }
   | { messages: KeyMessage[]; type: 'e2ee' }
   | { known?: number[]; type: 'open_whiteboard'; whiteboard: string }

@@ -190,6 +190,7 @@ impl NewLine {
                 CaptionWriter::Recognizer { .. } => CaptionSource::Speech,
                 CaptionWriter::Person(_) => CaptionSource::Person,
                 CaptionWriter::Program => CaptionSource::Program,
+                CaptionWriter::Typist(_) => CaptionSource::RealTimeText,
             },
             room: self.room,
             number: 0,

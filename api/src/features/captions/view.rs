@@ -5,7 +5,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use plenary_directory::model::{
-    Caption, CaptionSource, MeetingId, ParticipantId, Recording, RoomId, Timestamp, folded,
+    Caption, CaptionSource, MeetingId, ParticipantId, Pause, Recording, RoomId, Timestamp, folded,
 };
 use plenary_directory::state::State;
 use plenary_protocol::{CaptionInfo, CaptionSourceName, Push};
@@ -144,10 +144,14 @@ pub(crate) fn recorded_captions<'s>(
     let is_recorded = move |caption: &Caption| {
         let said = span_in(recording, caption);
         let overlaps = |track: &Span| track.start_ms <= said.end_ms && said.start_ms <= track.end_ms;
-        !said.is_cut(&cuts)
-            && caption
-                .participant
-                .is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
+        let is_paused = |pause: &Pause| pause.from <= caption.start && pause.to.is_none_or(|to| caption.start < to);
+        // A typist may have no track. Their lines are stored only with their consent.
+        let is_heard = if caption.source == CaptionSource::RealTimeText {
+            recording.audio && !recording.pauses.iter().any(is_paused)
+        } else {
+            caption.participant.is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
+        };
+        is_heard && !said.is_cut(&cuts)
     };
     with_ids(state.captions(recording.meeting)).filter(move |(_, caption)| is_within(caption) && is_recorded(caption))
 }
@@ -220,13 +224,14 @@ pub(crate) fn caption_info(
         language: caption.language.clone(),
         source: source_name(caption.source),
         interim: false,
+        real_time_text: caption.source == CaptionSource::RealTimeText,
     }
 }
 
 const fn source_name(source: CaptionSource) -> CaptionSourceName {
     match source {
         CaptionSource::Speech => CaptionSourceName::Speech,
-        CaptionSource::Person => CaptionSourceName::Person,
+        CaptionSource::Person | CaptionSource::RealTimeText => CaptionSourceName::Person,
         CaptionSource::Program => CaptionSourceName::Program,
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use plenary_directory::model::{
-    DuplicateNames, MediaKind, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp,
+    Caption, CaptionSource, DuplicateNames, MediaKind, MeetingId, MeetingStatus, Participant, ParticipantId, Timestamp,
 };
 use plenary_directory::state::State;
 use plenary_protocol::Push;
@@ -22,7 +22,7 @@ const LINES_MAX: usize = 100;
 /// How far a captioner may be behind the speech.
 const TYPING_MS: i64 = 30_000;
 
-/// The stored and interim captions of a meeting's main room.
+/// The stored and interim captions of a meeting's main room, and its finished lines of real-time text.
 #[derive(Debug)]
 pub struct CaptionFeed {
     meeting: MeetingId,
@@ -77,6 +77,12 @@ impl CaptionFeed {
         }
         self.speaker_needed_until.get_or_insert(at);
         while let Ok(notice) = self.listener.notices.try_recv() {
+            if let NoticeContent::TypedLine { push } = &notice.content
+                && let Ok(Push::RealTimeText(one)) = serde_json::from_str(push)
+                && !one.text.trim().is_empty()
+            {
+                self.add(state, state.now(), Line { at, name: one.name, text: one.text, speaker: Some(notice.from) });
+            }
             let NoticeContent::Data { push } = &notice.content else { continue };
             let Ok(Push::Captions { captions }) = serde_json::from_str(push) else { continue };
             for one in captions {
@@ -85,7 +91,8 @@ impl CaptionFeed {
                 self.add(state, start, Line { at, name: one.name, text: one.text, speaker });
             }
         }
-        for (_, one) in state.captions_after(meeting, self.revision).filter(|(_, one)| one.room.is_none()) {
+        let is_news = |one: &Caption| one.room.is_none() && one.source != CaptionSource::RealTimeText;
+        for (_, one) in state.captions_after(meeting, self.revision).filter(|(_, one)| is_news(one)) {
             self.add(
                 state,
                 one.start,

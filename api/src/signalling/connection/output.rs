@@ -97,6 +97,11 @@ where
                     self.notify(NoticeContent::Typing { active }, to)
                 }
                 Output::Typing { .. } => {}
+                Output::TypedText { id, typed } => {
+                    let sent = self.show_text(typed);
+                    self.session.handle_decided(id, sent);
+                }
+                Output::TypedLine(typed) => self.finish_line(typed),
                 Output::Data { id, topic, payload, to } => {
                     let sent = self.send_data(topic, payload, to);
                     self.session.handle_decided(id, sent);
@@ -231,7 +236,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     }
 
     /// Charges a broadcast to the message rate limit, which is shared with the REST API.
-    fn count_message(&self) -> Result<(), ProtocolError> {
+    pub(super) fn count_message(&self) -> Result<(), ProtocolError> {
         let Some((_, participant, _)) = self.session.identity() else { return Ok(()) };
         let taken = self.app.quotas.messages.take(self.app.services.clock.now(), &participant.to_string());
         match taken {

@@ -138,6 +138,7 @@ impl Session {
                 self.request_rest(id, RestRequest { method, path, body, idempotency_key }, bytes);
             }
             Request::Typing { active, to } => self.typing(id, active, to.as_deref()),
+            Request::RealTimeText(update) => self.type_text(id, update),
             Request::Data { topic, payload, to } => self.send_data(id, topic, payload, to.as_deref()),
             Request::E2ee { messages } => self.send_keys(id, messages),
             Request::OpenWhiteboard { whiteboard, known } => {

@@ -173,6 +173,7 @@ fn info(state: &State, task: Task, caption: Caption) -> CaptionInfo {
         language: caption.language,
         source: CaptionSourceName::Speech,
         interim: true,
+        real_time_text: false,
     }
 }
 

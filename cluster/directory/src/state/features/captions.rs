@@ -2,10 +2,11 @@
 //!
 //! Only final lines are stored here; interim results travel on the room bus. Captions come from a node's speech
 //! recognition, from participants with permission, and from applications. Recognised speech is stored only for speakers
-//! who have consented to being recorded.
+//! who have consented to being recorded. So are the finished lines of [real-time text](real_time_text).
 
 pub(crate) mod content;
 mod deletion;
+mod real_time_text;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -102,15 +103,22 @@ pub enum CaptionWriter {
     },
     Person(ParticipantId),
     Program,
+    /// A participant who types instead of speaking.
+    Typist(ParticipantId),
 }
 
-enum_layout!(CaptionSource { 0 since 2: Speech, 1 since 2: Person, 2 since 2: Program });
+enum_layout!(CaptionSource { 0 since 2: Speech, 1 since 2: Person, 2 since 2: Program, 3 since 6: RealTimeText });
 struct_layout!(Caption { participant, name, text, start, end, language, source, room, number } since 3 {
     writer,
     is_untimed,
 });
 struct_layout!(LiveCaptions { language, recognizer });
-enum_layout!(CaptionWriter { 0 since 2: Recognizer { epoch }, 1 since 2: Person(participant), 2 since 2: Program });
+enum_layout!(CaptionWriter {
+    0 since 2: Recognizer { epoch },
+    1 since 2: Person(participant),
+    2 since 2: Program,
+    3 since 6: Typist(participant),
+});
 enum_layout!(CaptionCommand {
     0 since 2: Add { meeting, writer, captions },
     1 since 2: SetLive { meeting, enabled, language },
@@ -269,6 +277,10 @@ impl State {
                 (CaptionSource::Person, Some(participant.room), Some(person).filter(|_| self.cluster_version() >= 3))
             }
             CaptionWriter::Program => (CaptionSource::Program, None, None),
+            CaptionWriter::Typist(person) => {
+                self.typist(meeting, person)?;
+                (CaptionSource::RealTimeText, None, Some(person))
+            }
         };
         check_sizes(captions)?;
         // Recognition lags, so a caption may contain speech from before the speaker consented. Check its start time.
@@ -276,8 +288,12 @@ impl State {
             self.may_record(meeting, speaker)
                 && self.consent(meeting, speaker).is_some_and(|consent| consent.at <= start)
         };
-        let may_store = |one: &&Caption| {
-            source != CaptionSource::Speech || one.participant.is_some_and(|speaker| has_agreed(speaker, one.start))
+        let may_store = |one: &&Caption| match source {
+            CaptionSource::Speech => one.participant.is_some_and(|speaker| has_agreed(speaker, one.start)),
+            CaptionSource::RealTimeText => {
+                typist.is_some_and(|who| one.participant == Some(who) && self.stores_speech(meeting, who, one.room))
+            }
+            CaptionSource::Person | CaptionSource::Program => true,
         };
         let complete = |(number, one): (u32, &Caption)| {
             let speaker = one.participant.and_then(|speaker| self.participant(meeting, speaker));
