@@ -31,6 +31,7 @@ export type { EffectQuality } from './features/backgrounds/governor';
 export { readBackgroundImage } from './features/backgrounds/image';
 export { Breakouts, type BreakoutEvents, type BreakoutSettings } from './features/breakouts/breakouts';
 export { Captions, type CaptionEvents } from './features/captions/captions';
+export { RealTimeText, type RealTimeTextEvents, type TypedLine } from './features/real-time-text/real-time-text';
 export { Chat, type ChatEvents } from './features/chat/chat';
 export type { ChatEntry } from './features/chat/entries';
 export { deletePersonalRoom, openPersonalRoom, parseCode, personalRoom, resolveCode } from './features/codes/codes';
