@@ -54,6 +54,7 @@ type OnDemand = typeof import('./features/breakouts/en-live') &
   typeof import('./features/participants/en-live') &
   typeof import('./features/platforms/en-live') &
   typeof import('./features/polls/en-live') &
+  typeof import('./features/real-time-text/en-live') &
   typeof import('./features/slides/en-live') &
   typeof import('./features/streams/en-live') &
   typeof import('./features/webinars/en-live');

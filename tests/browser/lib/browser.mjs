@@ -40,10 +40,10 @@ const WITHIN_MS = 60_000;
 
 export const CHROMIUM = process.env.CHROMIUM ?? '/usr/bin/chromium';
 
-/** Starts a browser; `args` are added to the arguments that all tests need, and `disabled` to the features that are off. */
-export async function launch(args = [], disabled = [], executablePath = CHROMIUM) {
+/** Starts a browser; `args` are added to the arguments that all tests need, and `disabled` to the features that are off. `options` are Playwright's. */
+export async function launch(args = [], disabled = [], executablePath = CHROMIUM, options = {}) {
   const features = `--disable-features=${[...DISABLED_FEATURES, ...disabled]}`;
-  const browser = await chromium.launch({ executablePath, args: [...FLAGS, features, ...args], timeout: WITHIN_MS });
+  const browser = await chromium.launch({ executablePath, args: [...FLAGS, features, ...args], timeout: WITHIN_MS, ...options });
   watchBrowser('chromium', () => browser.contexts().flatMap((context) => context.pages()));
   return browser;
 }
@@ -156,7 +156,7 @@ function hideVideos() {
 function recordNotices() {
   window.shownNotices = [];
   new MutationObserver((changes) => {
-    const regions = new Set(changes.map(({ target }) => (target.closest ? target : target.parentElement)?.closest('[role=status][data-testid]')));
+    const regions = new Set(changes.map(({ target }) => (target.closest ? target : target.parentElement)?.closest('[role=status][data-testid], [data-testid=notices]')));
     for (const region of regions) if (region) window.shownNotices.push({ region: region.dataset.testid, text: region.textContent });
   }).observe(document, { subtree: true, childList: true, characterData: true });
 }

@@ -16,6 +16,7 @@
   <parts.AwayAnnouncement {roster} />
   <!-- The notice of a message to all rooms stays, but is outdated once they close. -->
   <parts.BreakoutAnnouncements {breakouts} onclosed={() => call.chat.dismissReceived()} />
+  <parts.RoomAnnouncements {call} />
   <parts.RoleNotice {roster} {notices} />
   <parts.SpotlightNotice {roster} {notices} />
   <!-- A silent device hears the user talk into the other one. -->

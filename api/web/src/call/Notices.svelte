@@ -1,6 +1,7 @@
 <script lang="ts">
-  // Shows the newest of the brief notices. A click runs its action.
+  // Shows the newest of the brief notices, and announces them all. A click runs its action.
   import { text } from '../text';
+  import { announce } from '../ui/announce';
   import Icon from '../ui/Icon.svelte';
   import type { Notice, Notices } from '../ui/notices.svelte';
 
@@ -12,6 +13,15 @@
   );
   const covered = $derived(shown.length - 1);
 
+  const announced = new WeakSet<Notice>();
+  $effect(() => {
+    for (const notice of shown.filter((one) => !announced.has(one))) {
+      announced.add(notice);
+      const isSentence = notice.text === '' || /\p{Sentence_Terminal}$/u.test(notice.title);
+      announce(`${notice.title}${isSentence ? '' : ':'} ${notice.text}`.trim());
+    }
+  });
+
   function open({ key, panel, run }: Notice): void {
     notices.dismiss(key);
     if (panel !== undefined) openPanel = panel;
@@ -19,7 +29,7 @@
   }
 </script>
 
-<div role="status" data-region data-testid="notices">
+<div data-region data-testid="notices">
   {#each shown as notice (notice.key)}
     <div class="banner">
       <button type="button" class="body" onclick={() => open(notice)}>

@@ -6,7 +6,7 @@
   import { isAway } from '../features/participants/away';
   import { whiteboardsText } from '../features/whiteboards/en';
   import { text } from '../text';
-  import { announceInDialog } from '../ui/announce-in-dialog';
+  import { announceInDialog } from '../ui/announce';
   import { micState } from './bar/mic-state';
   import type { Call } from './call.svelte';
 

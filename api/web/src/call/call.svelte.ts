@@ -77,6 +77,8 @@ export class Call {
   /** The name of the open side panel. */
   openPanel = $state<string | undefined>();
   openDialog = $state<DialogName | undefined>();
+  /** The user has opened real-time text, which also appears when another person types. */
+  isRealTimeTextOpen = $state(false);
   /** The tab on which the settings dialog opens. */
   settingsTab = $state<SettingsTab>('audio');
   /** The menu that is open at the "More" button. */
@@ -317,7 +319,7 @@ export class Call {
     });
     meeting.on('problem', (problem) => (this.mediaError = problem && explainMediaProblem(problem)));
     meeting.on('ended', (close) => ([this.close, this.openMenu] = [close, undefined]));
-    meeting.on('speakers', ({ speakers }) => this.view.handleSpeakers(speakers, this.roster.selfId));
+    meeting.on('speakers', () => this.view.handleSpeakers(this.roster.speakers, this.roster.selfId));
     meeting.on('paused', ({ pictures }) => (this.unavailable = { ...this.unavailable, paused: pictures }));
     meeting.on('busy', ({ busy }) => (this.unavailable = { ...this.unavailable, isServerBusy: busy }));
     meeting.on('unsupported', ({ tracks }) => (this.unavailable = { ...this.unavailable, unsupported: tracks }));

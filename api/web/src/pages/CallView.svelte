@@ -193,6 +193,7 @@
           {/if}
         </div>
         {#if isJoined}
+          {#if parts}<parts.RealTimeText {call} />{/if}
           <CallAnnouncements {call} />
           <RosterNeeds {call} />
           <CallDevices {call} />
@@ -392,7 +393,7 @@
   }
 
   /* Brief notices shrink instead of taking another line. */
-  .docked .notices > :global([role='status']:has(.banner)) {
+  .docked .notices > :global(:is([role='status'], [data-region]):has(.banner)) {
     display: flex;
     flex: 1 1 10rem;
     min-width: 0;

@@ -5,6 +5,7 @@
   import type { Call } from '../call/call.svelte';
   import MeetingFacts from '../features/meetings/MeetingFacts.svelte';
   import { text } from '../text';
+  import { announce } from '../ui/announce';
 
   let { call, preview }: { call: Call; preview: MeetingPreview | undefined } = $props();
 
@@ -12,6 +13,11 @@
 
   // Focus the heading, because the field and the button are hidden.
   $effect(() => heading?.focus());
+
+  // A live region that appears together with its text is not spoken.
+  const note = $derived(call.waiting?.message && `${call.waiting.message.name}: ${call.waiting.message.text}`);
+  $effect(() => announce(note ?? ''));
+  $effect(() => announce(call.waitsAgain && call.waitingFor === 'host' ? text.connection.inWaitingRoom : ''));
 </script>
 
 {#if call.queue}
@@ -38,7 +44,7 @@
   </div>
 {/if}
 {#if call.waiting?.message}
-  <figure class="outlined" role="status" data-testid="waiting-message">
+  <figure class="outlined" data-testid="waiting-message">
     <blockquote>{call.waiting.message.text}</blockquote>
     <figcaption class="panel-hint">{call.waiting.message.name}</figcaption>
   </figure>

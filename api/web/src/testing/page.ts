@@ -44,6 +44,18 @@ export async function shows(testid: string, words: string): Promise<void> {
   await waitFor(() => expect(textsOf(testid).join('\n')).toContain(words));
 }
 
+/** What screen readers have been told in the last seconds. */
+export function announcements(): string[] {
+  const lines = [...document.querySelectorAll('.announcer')].flatMap(({ shadowRoot }) => [
+    ...(shadowRoot?.querySelectorAll('p') ?? []),
+  ]);
+  return lines.map(({ textContent }) => textContent.trim());
+}
+
+export async function announces(words: string): Promise<void> {
+  await waitFor(() => expect(announcements()).toContain(words));
+}
+
 export async function showsAlert(words: string): Promise<void> {
   await waitFor(() => expect(screen.getByRole('alert').textContent).toContain(words));
 }

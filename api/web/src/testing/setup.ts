@@ -13,6 +13,12 @@ HTMLSelectElement.prototype.querySelector = function (this: HTMLSelectElement, s
   return (selector === ':checked' ? this.options[this.selectedIndex] : this.querySelectorAll(selector)[0]) ?? null;
 };
 
+// Tests read the announcements to screen readers, which are in a closed shadow root.
+const { attachShadow } = Element.prototype;
+Element.prototype.attachShadow = function (this: Element, options: ShadowRootInit): ShadowRoot {
+  return attachShadow.call(this, { ...options, mode: 'open' });
+};
+
 /** The size of every element, so that the bar has room for all buttons, and the stage for tiles. */
 const SIZE: DOMRectReadOnly = new DOMRect(0, 0, 1280, 720);
 
@@ -41,6 +47,7 @@ beforeEach(async () => {
 
 afterEach(() => {
   cleanup();
+  for (const host of document.querySelectorAll('.announcer')) host.shadowRoot?.firstElementChild?.replaceChildren();
   vi.unstubAllGlobals();
   server.checkNothingElse();
 });

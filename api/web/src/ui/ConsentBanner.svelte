@@ -1,5 +1,6 @@
 <script lang="ts">
   // A question of consent during a call.
+  import { announce } from './announce';
   import Icon from './Icon.svelte';
   import type { IconName } from './icons';
 
@@ -21,9 +22,13 @@
   let { question, note, hint, words, icon, error, name, hintTestid, onanswer }: Props = $props();
 
   let showsDetails = $state(false);
+
+  // As part of a live region, Orca would speak the question and the hint twice each.
+  const spoken = $derived([question, note].join(' ').trim());
+  $effect(() => announce(spoken));
 </script>
 
-<div class="banner" role="dialog" tabindex="-1" aria-label={question} data-testid="{name}-question">
+<div class="banner" role="dialog" tabindex="-1" aria-label={question} aria-live="off" data-testid="{name}-question">
   {#if icon}<Icon name={icon} size={20} />{/if}
   <p>
     {question}

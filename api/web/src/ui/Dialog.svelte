@@ -49,8 +49,6 @@
   onclick={(event) => event.target === dialog && dialog.close()}
   {@attach show}
 >
-  <!-- `announceInDialog` writes here. -->
-  <p class="visually-hidden" aria-live="polite"></p>
   <div class="content">
     <header class="flex-row">
       <h2 id="{name}-title" tabindex="-1">{title}</h2>

@@ -10,7 +10,7 @@
   import Icon from './Icon.svelte';
   import { groupsOf, type MenuItem } from './menu-item';
   import { besideParent } from './menu-position';
-  import { singleKeys } from './single-keys.svelte';
+  import { ariaShortcut, singleKeys } from './single-keys.svelte';
 
   interface Props {
     label: string;
@@ -92,7 +92,7 @@
     role={checked === undefined ? 'menuitem' : item.checked === undefined ? 'menuitemcheckbox' : 'menuitemradio'}
     aria-checked={checked}
     aria-haspopup={item.hasMenu ? 'menu' : undefined}
-    aria-keyshortcuts={key}
+    aria-keyshortcuts={ariaShortcut(item.shortcut)}
     aria-disabled={item.denied !== undefined}
     title={item.denied}
     tabindex="-1"

@@ -2,6 +2,7 @@
   // A page with a short message, and links or buttons to continue.
   import { onMount, type Snippet } from 'svelte';
 
+  import { announce } from './announce';
   import { brand } from './brand/brand.svelte';
   import LegalLinks from './brand/LegalLinks.svelte';
   import Logo from './brand/Logo.svelte';
@@ -9,8 +10,11 @@
   let { title, details = '', children }: { title: string; details?: string; children?: Snippet } = $props();
 
   let heading: HTMLElement | undefined = $state();
-  // Focus the heading: the previously focused element is gone, so screen readers would announce nothing.
-  onMount(() => heading?.focus());
+  // The previously focused element is gone. Orca then doesn't speak the new focus either.
+  onMount(() => {
+    heading?.focus();
+    announce(title);
+  });
 </script>
 
 <svelte:head><title>{brand.title(title)}</title></svelte:head>

@@ -3,7 +3,7 @@
   import { text } from '../text';
   import Icon from './Icon.svelte';
   import type { IconName } from './icons';
-  import { singleKeys } from './single-keys.svelte';
+  import { ariaShortcut, singleKeys } from './single-keys.svelte';
   import Tooltip from './Tooltip.svelte';
 
   interface Props {
@@ -58,7 +58,7 @@
     : badge === 0
       ? label
       : text.controls.withBadge(label, badge)}
-  aria-keyshortcuts={key}
+  aria-keyshortcuts={ariaShortcut(shortcut)}
   aria-busy={busy}
   aria-haspopup={hasMenu ? 'menu' : undefined}
   aria-expanded={expanded}

@@ -31,3 +31,10 @@ it('distinguishes shortcuts with a modifier, which are those of the browser othe
   expect(isPressed('F6', press('F6', { shiftKey: true }))).toBe(false);
   expect(isPressed('Shift+F6', press('F6', { shiftKey: true }))).toBe(true);
 });
+
+it('recognises a chord with a digit on any layout, but not with AltGr or ⌘', () => {
+  const chord = { code: 'Digit1', ctrlKey: true, shiftKey: true };
+  for (const key of '!1+') expect(isPressed('Ctrl+Shift+1', press(key, chord))).toBe(true);
+  for (const other of [{ altKey: true }, { metaKey: true }, { shiftKey: false }, { code: 'Digit2' }])
+    expect(isPressed('Ctrl+Shift+1', press('!', { ...chord, ...other }))).toBe(false);
+});

@@ -2,7 +2,10 @@
 import { singleKeys } from './single-keys.svelte';
 
 export interface Shortcut {
-  /** Each key is an upper-case character with an optional `Ctrl+` (also ⌘ on a Mac), `Space`, `F6` or `Shift+F6`. */
+  /**
+   * Each key is an upper-case character with an optional `Ctrl+` (also ⌘ on a Mac), a digit with `Ctrl+Shift+` (never ⌘),
+   * `Space`, `F6` or `Shift+F6`.
+   */
   keys: readonly string[];
   /** The description in the shortcuts dialog. */
   label: string;
@@ -54,7 +57,8 @@ export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping?:
   };
   const onChord = (event: KeyboardEvent): void => {
     // On a Mac, leave Ctrl+D and Ctrl+E to text fields, where they are editing commands.
-    const isChord = event.key === 'F6' || event.metaKey || (event.ctrlKey && !(isMac() && isBusy(event.target)));
+    const isEditing = isMac() && !event.shiftKey && isBusy(event.target);
+    const isChord = event.key === 'F6' || event.metaKey || (event.ctrlKey && !isEditing);
     const shortcut = isChord ? find(event) : undefined;
     if (shortcut === undefined) return;
     // Otherwise, Ctrl+D would also duplicate the whiteboard's selection.
@@ -85,6 +89,11 @@ export function isPressed(
   key: string,
   event: Pick<KeyboardEvent, 'key' | 'code' | 'ctrlKey' | 'metaKey' | 'altKey' | 'shiftKey'>,
 ): boolean {
+  // With Shift, a digit's key has another character on each layout.
+  if (key.startsWith('Ctrl+Shift+')) {
+    const hasModifiers = event.ctrlKey && event.shiftKey && !event.altKey && !event.metaKey;
+    return hasModifiers && event.code.replace(/^Digit/u, '') === key.slice(-1);
+  }
   const withControl = key.startsWith('Ctrl+');
   if (event.altKey || withControl !== (event.ctrlKey || event.metaKey) || (withControl && event.shiftKey)) return false;
   const name = withControl ? key.slice('Ctrl+'.length) : key;

@@ -52,7 +52,7 @@
               <dd class="flex-row">
                 {#each keys as key, index (key)}
                   {#if index > 0}<small class="quiet">{text.shortcuts.or}</small>{/if}<kbd dir="ltr">
-                    {text.shortcuts.key(key, isMac())}
+                    {text.shortcuts.key(key, isMac() && !key.includes('Shift+'))}
                   </kbd>
                 {/each}
               </dd>

@@ -13,6 +13,10 @@ export function toggleScreen({ devices }: Call): void {
   void devices.shareScreen(devices.screen.video === undefined);
 }
 
+export function toggleRealTimeText(call: Call): void {
+  call.isRealTimeTextOpen = !call.isRealTimeTextOpen;
+}
+
 export function toggleMenu(call: Call, menu: Call['openMenu']): void {
   call.openMenu = call.openMenu === menu ? undefined : menu;
 }

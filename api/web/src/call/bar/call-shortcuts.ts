@@ -1,13 +1,15 @@
 // The keyboard shortcuts of a call. The shortcuts dialog displays this same table.
+import { captionsText } from '../../features/captions/en';
 import { toggleAway } from '../../features/participants/away';
 import { recordingText } from '../../features/recordings/en';
 import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
 import type { Shortcut, ShortcutGroup } from '../../ui/shortcuts';
+import { keysFor } from '../../ui/single-keys.svelte';
 import type { Call } from '../call.svelte';
 import { availablePanels } from '../panels/panels';
 import { focusRegion } from '../regions';
-import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleScreen } from './actions';
+import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleRealTimeText, toggleScreen } from './actions';
 
 const { shortcuts: labels } = text;
 
@@ -26,7 +28,8 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
       title: labels.groups.meeting,
       shortcuts: [
         { keys: ['S'], label: labels.toggleScreen, run: () => toggleScreen(call) },
-        { keys: ['H'], label: labels.toggleHand, run: call.reactions.toggleHand },
+        { keys: keysFor('H'), label: labels.toggleHand, run: call.reactions.toggleHand },
+        { keys: keysFor('Y'), label: captionsText.realTime, run: () => toggleRealTimeText(call) },
         { keys: ['B'], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
         { keys: ['D'], label: whiteboardsText.title, run: open('whiteboards') },
         { keys: ['O'], label: recordingText.title, run: open('recording') },
@@ -35,7 +38,7 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
     {
       title: labels.groups.panels,
       shortcuts: availablePanels(call).map(({ name, title, shortcut }) => ({
-        keys: [shortcut],
+        keys: keysFor(shortcut),
         label: title,
         run: () => call.togglePanel(name),
       })),

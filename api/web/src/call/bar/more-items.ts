@@ -2,6 +2,7 @@
 import { canModerate } from '@plenary/client';
 
 import { backgroundsText } from '../../features/backgrounds/en';
+import { captionsText } from '../../features/captions/en';
 import { encryptionText } from '../../features/encryption/en';
 import { isAway, toggleAway } from '../../features/participants/away';
 import { awayText } from '../../features/participants/en';
@@ -16,7 +17,7 @@ import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
 import type { DialogName } from '../dialogs';
 import { availablePanels } from '../panels/panels';
-import { toggleFullScreen, toggleMenu } from './actions';
+import { toggleFullScreen, toggleMenu, toggleRealTimeText } from './actions';
 import { panelControl } from './controls';
 import type { MoreEntries } from './more-menu';
 
@@ -45,6 +46,7 @@ export function moreEntries(call: Call): MoreEntries {
       { name: 'stream', icon: 'globe', label: streamsText.title, when: canStream || call.liveStream.current !== undefined, run: open('stream') },
       { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
       { name: 'slides', icon: 'slides', label: whiteboardsText.slides, when: hasSlides, run: open('slides') },
+      { name: 'open-real-time-text', icon: 'keyboard', label: captionsText.realTime, shortcut: 'Y', isChecked: call.isRealTimeTextOpen, run: () => toggleRealTimeText(call) },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),
     view: offered([

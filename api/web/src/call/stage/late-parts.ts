@@ -1,6 +1,7 @@
 // The parts of the call's page that are not needed to join a call. They form one chunk.
-import { leftOutText, otherDeviceText } from '../../features/participants/en-live';
 import { pollPanelText } from '../../features/polls/en-live';
+import { leftOutText, otherDeviceText, roomNewsText } from '../../features/participants/en-live';
+import { realTimeText } from '../../features/real-time-text/en-live';
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
@@ -30,6 +31,8 @@ export { default as AloneCard } from '../invitation/AloneCard.svelte';
 export { default as LeftOutWarning } from '../LeftOutWarning.svelte';
 export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
 export { default as PlatformNotices } from '../PlatformNotices.svelte';
+export { default as RealTimeText } from '../RealTimeText.svelte';
+export { default as RoomAnnouncements } from '../RoomAnnouncements.svelte';
 export { default as Divider } from './Divider.svelte';
 export { default as Maximized } from './Maximized.svelte';
 export { default as MirrorCover } from './MirrorCover.svelte';
@@ -44,5 +47,7 @@ export const loadTexts = (): Promise<void> =>
     leftOut: leftOutText,
     otherDevice: otherDeviceText,
     pollPanel: pollPanelText,
+    realTime: realTimeText,
+    roomNews: roomNewsText,
     webinar: webinarText,
   });

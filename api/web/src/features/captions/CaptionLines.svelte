@@ -18,8 +18,9 @@
     <!-- A long text is clipped at the top, so that the latest words stay visible. -->
     <div class="lines">
       {#each lines as line, index (index)}
+        {@const name = line.name || captionsText.unknownSpeaker}
         <p class="break-anywhere" class:interim={line.isInterim} dir="auto">
-          {#if line.name !== lines[index - 1]?.name}<strong><bdi>{line.name}</bdi>:</strong>{/if}{line.text}
+          {#if line.name !== lines[index - 1]?.name}<strong><bdi>{name}</bdi>:</strong>{/if}{line.text}
         </p>
       {/each}
     </div>

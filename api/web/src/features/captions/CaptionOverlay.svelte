@@ -5,14 +5,11 @@
   import type { Roster } from '../participants/roster.svelte';
   import CaptionLines from './CaptionLines.svelte';
   import type { CaptionState } from './captions.svelte';
-  import { captionsText } from './en';
 
   let { captions, roster }: { captions: CaptionState; roster: Roster } = $props();
 
   const nameOf = ({ participant, name, unverified }: CaptionInfo): string =>
-    participant === undefined
-      ? name || captionsText.unknownSpeaker
-      : roster.nameOf({ id: participant, name, unverified });
+    participant === undefined ? name : roster.nameOf({ id: participant, name, unverified });
   const lines = $derived(
     captions.recent.map((line) => ({ name: nameOf(line), text: line.text, isInterim: line.interim === true })),
   );

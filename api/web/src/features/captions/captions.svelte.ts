@@ -33,7 +33,10 @@ export class CaptionState {
     this.client = new Captions(meeting);
     this.client.on('changed', ({ lines }) => (this.lines = lines));
     meeting.on('captions', ({ captions }) => {
-      for (const line of captions) this.#recent.add(line, performance.now());
+      // Real-time text has its own pane.
+      const spoken = captions.filter((line) => line.real_time_text !== true);
+      if (spoken.length === 0) return;
+      for (const line of spoken) this.#recent.add(line, performance.now());
       this.#update();
       this.#announce();
     });

@@ -12,6 +12,8 @@ export const captionsText = translated('captions', {
   howToShow: 'Click to show them.',
   label: 'Live captions',
   unknownSpeaker: 'Someone',
+  /** Typing instead of speaking. Use the term of phones and of EN 301 549. */
+  realTime: 'Real-time text',
 
   /** The time of a line. */
   at: (when: Date) => time(when),

@@ -13,3 +13,16 @@ export const leftOutText = {
   both: (name: string) => `${name} isn't in the recording or the live stream.`,
   reason: "They haven't agreed.",
 };
+
+/** Tells screen readers what others see happen in the room. */
+export const roomNewsText = {
+  sharing: (name: string) => `${name} is sharing their screen.`,
+  notSharing: (name: string) => `${name} stopped sharing their screen.`,
+  resumed: 'The meeting continues.',
+  reconnected: "You're connected again.",
+  pollOpened: (question: string) => `New poll: ${question}`,
+  pollClosed: (question: string) => `Poll closed: ${question}`,
+  pollResults: (question: string) => `Poll results are available: ${question}`,
+  voted: 'Your vote is in.',
+  answered: (question: string, answer: string) => `Answer to your question “${question}”: ${answer}`,
+};

@@ -107,7 +107,15 @@
   const { primary, menu } = $derived(actionsOf(poll, isHost, isRegularHost));
 </script>
 
-<article aria-labelledby="poll-{poll.id}" data-testid="poll" data-status={poll.status} bind:this={card}>
+<!-- It gets the focus after a vote, and screen readers would call an `article` just that. A ballot names the question itself. -->
+<div
+  class="card"
+  role="group"
+  aria-labelledby={showsBallot ? undefined : `poll-${poll.id}`}
+  data-testid="poll"
+  data-status={poll.status}
+  bind:this={card}
+>
   <header>
     <div class="wrap-text">
       <h3 id="poll-{poll.id}" dir="auto">{poll.question}</h3>
@@ -173,10 +181,10 @@
     {/key}
   {/if}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-</article>
+</div>
 
 <style>
-  article {
+  .card {
     display: grid;
     gap: 0.6rem;
     min-width: 0;
@@ -185,7 +193,7 @@
     border-radius: var(--radius-m);
   }
 
-  article[data-status='open'] {
+  .card[data-status='open'] {
     border-color: var(--accent);
   }
 

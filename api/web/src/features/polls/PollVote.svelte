@@ -41,7 +41,7 @@
 </script>
 
 <form class="bare-box tight-stack" onsubmit={submit} data-testid="vote">
-  <fieldset class="bare-box tight-stack">
+  <fieldset class="bare-box tight-stack" aria-label="{poll.question} {pollPanelText.how[poll.kind]}">
     <legend class="quiet">{pollPanelText.how[poll.kind]}</legend>
     {#if isRanking}
       <ol class="bare-list tight-stack">

@@ -65,6 +65,9 @@
   const LOW_PX = 320;
   const VERY_LOW_PX = 230;
 
+  /** Annotations that the user can only look at. Chromium tells screen readers of a canvas even if it is inert. */
+  const isPicture = $derived(over !== undefined && !canDraw);
+
   let element: HTMLDivElement | undefined = $state();
   let editor = $state.raw<Editor | undefined>();
   let failed = $state(false);
@@ -161,7 +164,13 @@
   {:else if editor === undefined && over === undefined}
     <p class="fill-parent" role="status">{words.loading}</p>
   {/if}
-  <div class="fill-parent" bind:this={element} data-testid="whiteboard-editor"></div>
+  <div
+    class="fill-parent"
+    inert={isPicture}
+    aria-hidden={isPicture}
+    bind:this={element}
+    data-testid="whiteboard-editor"
+  ></div>
 </div>
 
 <style>

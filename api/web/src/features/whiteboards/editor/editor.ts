@@ -130,6 +130,7 @@ export class Editor implements WhiteboardView {
     const before = this.settings;
     this.settings = settings;
     this.#render();
+    this.#setTabStop();
     if (settings.rect !== before.rect) this.#api?.refresh();
     if (JSON.stringify(fixedView(settings)) !== JSON.stringify(fixedView(before))) this.#fit();
     // Undo must not change a slide that is no longer visible.
@@ -165,6 +166,12 @@ export class Editor implements WhiteboardView {
     this.#cursors?.close();
     this.#root.unmount();
     this.whiteboard.close();
+  }
+
+  /** Excalidraw's canvas is always a tab stop. For someone who may not draw, it is an empty one. */
+  #setTabStop(): void {
+    const canvas = this.element.querySelector<HTMLElement>('.excalidraw-container');
+    if (canvas !== null) canvas.tabIndex = this.settings.canDraw ? 0 : -1;
   }
 
   #render(): void {
@@ -222,6 +229,7 @@ export class Editor implements WhiteboardView {
     // The slide may have changed while Excalidraw was starting.
     this.#fit();
     this.#takePen();
+    this.#setTabStop();
   }
 
   #initialState(): Partial<AppState> {
