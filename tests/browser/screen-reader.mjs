@@ -1,0 +1,143 @@
+// A student attends a lecture with the screen reader Orca. The test presses real keys, and checks what Orca speaks.
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+
+import { join, signedIn, visit } from './lib/browser.mjs';
+import { startOrca } from './lib/orca.mjs';
+import { hasFocus, pressShortcut } from './lib/panels.mjs';
+import { dropFile, pdfFile } from './lib/pdf.mjs';
+import { ask, post } from './lib/rest.mjs';
+import { useCluster } from './lib/stage.mjs';
+import { byId, click, says } from './lib/steps.mjs';
+import { showsSlide } from './lib/stories.mjs';
+import { drag, shows } from './lib/whiteboards.mjs';
+
+const QUESTION = 'Which day suits you?';
+
+const shared = useCluster(1);
+let orca;
+before(async () => (orca = await startOrca()));
+after(async () => orca?.stop());
+
+async function enter(url) {
+  const page = await visit(orca.browser, url, { scale: 1, prepare: () => orca.focusWindow().then(() => orca.says('Chromium frame')) });
+  await orca.says('Your name', 'Focus mode');
+  await orca.type('Bo');
+  await orca.press('Return');
+  await orca.says('People in the meeting', 'Browse mode');
+  return page;
+}
+
+async function hearMessages({ request }) {
+  // The second one equals the first.
+  for (const message of ['Good morning', 'Good morning']) {
+    await request('POST', 'chat', { message });
+    await orca.says(`Ada (Guest): ${message}`);
+  }
+}
+
+/** In browse mode, H alone would go to a heading. */
+async function useChords({ ada }) {
+  await orca.press('ctrl+shift+1');
+  await orca.says('Your hand is raised.');
+  await byId(ada, 'hand-badge').waitFor();
+  await orca.press('ctrl+shift+3');
+  await orca.says(/People.*heading/u);
+  await orca.press('ctrl+shift+2');
+  await orca.says('entry');
+  await orca.press('ctrl+shift+1');
+  await orca.says('Your hand is lowered.');
+  await orca.press('Escape');
+}
+
+async function vote({ request }) {
+  const { id } = await request('POST', 'polls', { question: QUESTION, options: ['Monday', 'Friday'], results_for: 'hosts', status: 'open' });
+  await orca.says(`New poll: ${QUESTION}`);
+  await orca.press('ctrl+shift+4');
+  await orca.says('page tab');
+  assert.ok((await orca.moveTo('Monday')).includes(`${QUESTION} Choose one.`), 'the ballot names its question');
+  await orca.press('space');
+  await orca.says('selected');
+  await orca.moveTo('Vote push button');
+  await orca.press('Return');
+  assert.doesNotMatch(await orca.says('Your vote is in.'), /article/u);
+  assert.deepEqual((await request('GET', `polls/${id}`)).votes.map(({ choices }) => choices), [[0]]);
+  await request('PATCH', `polls/${id}`, { status: 'closed' });
+  await orca.says(`Poll closed: ${QUESTION}`);
+  await orca.press('Escape');
+}
+
+async function readSlide({ ada, bo }) {
+  await dropFile(ada, pdfFile(2));
+  await click(ada, 'present-dropped');
+  await showsSlide(ada, 1);
+  await orca.says(/1 of 2: Page 1/u);
+  await click(ada, 'slide-next');
+  await orca.says(/2 of 2: Page 2/u);
+  await click(ada, 'draw-on-slide');
+  await shows(ada, 'Ada', 0);
+  await drag(ada, byId(ada, 'slide'), [0.5, 0.5]);
+  await shows(bo, 'Bo', 1);
+
+  const from = orca.spoken.length;
+  await orca.moveTo('Lecture', 'h');
+  await orca.moveTo('Text of the slide panel. Page 2', 'Down');
+  await orca.moveTo('Mute microphone');
+  assert.doesNotMatch(orca.spoken.slice(from).join(' '), /canvas/iu);
+  await click(ada, 'stop-presenting');
+}
+
+async function passWhiteboard({ bo, request }) {
+  await request('POST', 'whiteboards', { name: 'Sketch', shown: true });
+  await orca.says('Sketch');
+  await shows(bo, 'Bo', 0);
+  const from = orca.spoken.length;
+  await orca.moveTo('Copy link', 'shift+Tab');
+  await orca.moveTo('Mute microphone');
+  assert.doesNotMatch(orca.spoken.slice(from).join(' '), /canvas/iu);
+}
+
+async function readAndType({ ada }) {
+  const from = orca.spoken.length;
+  await pressShortcut(ada, 'y');
+  await hasFocus(ada, '[data-testid=real-time-field]');
+  for (const line of ['Any questions?', 'Then we go on.']) {
+    await ada.keyboard.type(line, { delay: 100 });
+    await ada.keyboard.press('Enter');
+    await orca.says(`Ada (Guest) typed: ${line}`);
+  }
+  assert.equal(orca.spoken.slice(from).filter((words) => /Any|Then/u.test(words)).length, 2, 'only finished lines are spoken');
+  await orca.press('ctrl+shift+5');
+  await orca.says('Type instead of speaking', 'Focus mode');
+  await orca.type('no thanks');
+  await orca.press('Return');
+  await says(ada, 'typed-line', 'Bo (Guest): no thanks');
+}
+
+async function hearHost({ request }) {
+  await request('POST', 'participants/mute', {});
+  await orca.says('The host muted you.');
+  await request('POST', 'recordings/start', {});
+  assert.equal((await orca.says('Do you agree to be recorded?')).match(/Do you agree/gu).length, 1);
+}
+
+async function leave() {
+  await orca.moveTo('Leave meeting');
+  await orca.press('Return');
+  await orca.says('You left the meeting');
+}
+
+test('a student follows a lecture with Orca', { timeout: 900_000 }, async (t) => {
+  const [{ origin }] = shared.cluster.nodes;
+  const { token } = await post(origin, '/api/auth/guest', { name: 'Ada' });
+  const { id } = await post(origin, '/api/meeting', { meeting_name: 'Physics', meeting_type: 'instant', guests_allowed: true, attendee_permissions: { draw: false } }, token);
+  const request = (method, path, body) => ask(method, origin, `/api/meeting/${id}/${path}`, { token, body });
+  const ada = await join(await visit(shared.browser, `${origin}/m/${id}`, { devices: false, prepare: signedIn(token) }), 'Ada');
+  const bo = await enter(`${origin}/m/${id}`);
+  for (const step of [hearMessages, useChords, vote, readSlide, passWhiteboard, readAndType, hearHost, leave]) {
+    const from = orca.spoken.length;
+    await step({ ada, bo, request });
+    t.diagnostic(`${step.name}: ${orca.spoken.slice(from).join(' | ')}`);
+  }
+  assert.deepEqual(bo.faults, []);
+});
