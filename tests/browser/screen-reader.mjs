@@ -12,8 +12,6 @@ import { byId, click, says } from './lib/steps.mjs';
 import { showsSlide } from './lib/stories.mjs';
 import { drag, shows } from './lib/whiteboards.mjs';
 
-const QUESTION = 'Which day suits you?';
-
 const shared = useCluster(1);
 let orca;
 before(async () => (orca = await startOrca()));
@@ -50,12 +48,12 @@ async function useChords({ ada }) {
   await orca.press('Escape');
 }
 
-async function vote({ request }) {
-  const { id } = await request('POST', 'polls', { question: QUESTION, options: ['Monday', 'Friday'], results_for: 'hosts', status: 'open' });
-  await orca.says(`New poll: ${QUESTION}`);
-  await orca.press('ctrl+shift+4');
-  await orca.says('page tab');
-  assert.ok((await orca.moveTo('Monday')).includes(`${QUESTION} Choose one.`), 'the ballot names its question');
+/** Votes for the first option of a new poll. `reachBallot` leads towards it. */
+async function vote({ request }, question, reachBallot) {
+  const { id } = await request('POST', 'polls', { question, options: ['Monday', 'Friday'], results_for: 'hosts', status: 'open' });
+  await orca.says(`New poll: ${question}`);
+  await reachBallot?.();
+  assert.ok((await orca.moveTo('Monday')).includes(`${question} Choose one.`), 'the ballot names its question');
   await orca.press('space');
   await orca.says('selected');
   await orca.moveTo('Vote push button');
@@ -63,7 +61,16 @@ async function vote({ request }) {
   assert.doesNotMatch(await orca.says('Your vote is in.'), /article/u);
   assert.deepEqual((await request('GET', `polls/${id}`)).votes.map(({ choices }) => choices), [[0]]);
   await request('PATCH', `polls/${id}`, { status: 'closed' });
-  await orca.says(`Poll closed: ${QUESTION}`);
+  await orca.says(`Poll closed: ${question}`);
+}
+
+const voteOnScreen = (lecture) => vote(lecture, 'Which day suits you?');
+
+async function voteInPanel(lecture) {
+  await vote(lecture, 'When is the exam?', async () => {
+    await orca.press('ctrl+shift+4');
+    await orca.says('page tab');
+  });
   await orca.press('Escape');
 }
 
@@ -134,7 +141,7 @@ test('a student follows a lecture with Orca', { timeout: 900_000 }, async (t) =>
   const request = (method, path, body) => ask(method, origin, `/api/meeting/${id}/${path}`, { token, body });
   const ada = await join(await visit(shared.browser, `${origin}/m/${id}`, { devices: false, prepare: signedIn(token) }), 'Ada');
   const bo = await enter(`${origin}/m/${id}`);
-  for (const step of [hearMessages, useChords, vote, readSlide, passWhiteboard, readAndType, hearHost, leave]) {
+  for (const step of [hearMessages, useChords, voteOnScreen, voteInPanel, readSlide, passWhiteboard, readAndType, hearHost, leave]) {
     const from = orca.spoken.length;
     await step({ ada, bo, request });
     t.diagnostic(`${step.name}: ${orca.spoken.slice(from).join(' | ')}`);

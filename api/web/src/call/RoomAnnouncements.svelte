@@ -31,7 +31,6 @@
       return voted !== true && !hasNotice('polls') && words.pollOpened(question);
     if (before === undefined) return false;
     if (status === 'closed' && before.status === 'open') return words.pollClosed(question);
-    if (voted === true && before.voted !== true) return words.voted;
     return results !== undefined && before.results === undefined && words.pollResults(question);
   }
 

@@ -25,7 +25,7 @@ it.each([undefined, 'activities'])('announces each step of a poll once, with the
   for (const step of [{}, { voted: true }, { voted: true, status: 'closed' }, { status: 'closed', results }] as const)
     await push({ type: 'polls', polls: [{ ...POLL, ...step }] });
   await announces('Poll results are available: Which day?');
-  expect(announcements().slice(0, -1)).toEqual(['New poll: Which day?', 'Your vote is in.', 'Poll closed: Which day?']);
+  expect(announcements().slice(0, -1)).toEqual(['New poll: Which day?', 'Poll closed: Which day?']);
 });
 
 it("announces others' screens, the answer to the user's question, and the end of a pause", async () => {

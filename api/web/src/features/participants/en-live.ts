@@ -23,6 +23,5 @@ export const roomNewsText = {
   pollOpened: (question: string) => `New poll: ${question}`,
   pollClosed: (question: string) => `Poll closed: ${question}`,
   pollResults: (question: string) => `Poll results are available: ${question}`,
-  voted: 'Your vote is in.',
   answered: (question: string, answer: string) => `Answer to your question “${question}”: ${answer}`,
 };

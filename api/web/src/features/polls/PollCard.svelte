@@ -6,6 +6,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { text } from '../../text';
   import ActionMenu from '../../ui/ActionMenu.svelte';
+  import { announce } from '../../ui/announce';
   import type { MenuAction } from '../../ui/menu-item';
   import { menuText, waitingText } from '../moderation/en';
   import { markedName } from '../participants/guests';
@@ -55,7 +56,9 @@
   const choose = (choices: readonly number[]): void => void polls.votes.set(poll.id, choices);
 
   async function vote(choices: readonly number[]): Promise<void> {
-    if (await run(polls.client.vote(poll.id, [...choices]))) polls.votes.delete(poll.id);
+    if (!(await run(polls.client.vote(poll.id, [...choices])))) return;
+    polls.votes.delete(poll.id);
+    if (choices.length > 0) announce(words.voted);
   }
 
   async function showBallot(): Promise<void> {
