@@ -220,7 +220,8 @@ mod tests {
             stage: Some(Stage::Screen(shown)),
         };
         let canvas = Canvas { width: 1_280, height: 720 };
-        let drawing = draw(canvas, &RecordingIndex::default(), &scene, 0, |_| "Ada'; [x]".to_owned());
+        let name = || "Ada'; [x]".to_owned();
+        let drawing = draw(canvas, &RecordingIndex::default(), &scene, 0, |_| name(), |_| name());
         assert_eq!(drawing.texts.len(), 2);
         assert!(!drawing.arguments.iter().any(|argument| argument.contains("Ada")), "{:?}", drawing.arguments);
     }

@@ -273,7 +273,7 @@ async fn slides_get_fewer_frames_and_a_cut_leaves_the_composite_and_then_the_sto
         camera().chain(slides(1_000..2_000, 'b')).chain(slides(2_000..3_000, 'r')).chain(slides(3_000..4_500, 'b'));
     let video = world.video().await;
     assert_eq!(stages(&video).await, Vec::from_iter(whole));
-    let file = std::fs::read(&video).expect("a video");
+    let file = fs::read(&video).expect("a video");
     let has_chapter = |title: &str| file.windows(title.len()).any(|bytes| bytes == title.as_bytes());
     assert_eq!(["Slides", "Whiteboard"].map(has_chapter), [true, false]);
     let cut = Vec::from_iter(camera().chain(slides(1_000..3_500, 'b')));
