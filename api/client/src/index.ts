@@ -132,7 +132,16 @@ export { Questions, type QuestionEvents } from './features/questions/questions';
 export { calendarFeed, createCalendarFeed, deleteCalendarFeed } from './features/calendar-feeds/calendar-feeds';
 export { Scheduling, type MeetingPlan, type Recipient } from './features/scheduling/scheduling';
 export type { Invitee, InviteeList, Meeting as PlannedMeeting, Occurrence, Recurrence } from './rest/generated';
-export type { BreakoutPermissions, ConfirmedRegistration, PersonInSeries, PersonsCall, PlannedGroup, Registration, SeriesAttendance, WebinarSettings } from './rest/generated';
+export type {
+  BreakoutPermissions,
+  ConfirmedRegistration,
+  PersonInSeries,
+  PersonsCall,
+  PlannedGroup,
+  Registration,
+  SeriesAttendance,
+  WebinarSettings,
+} from './rest/generated';
 export { Recap, type Period, type RecapPage, type RecapPageOptions } from './features/recap/recap';
 export type {
   AnalyticsReport,

@@ -245,7 +245,10 @@ export class Api {
    * Creates a meeting and returns its id. By default, anyone with the link can join it. With `groupsCanWork`,
    * attendees can always draw and present in breakout rooms.
    */
-  async createMeeting(name: string, { e2ee = false, guestsAllowed = true, groupsCanWork = false } = {}): Promise<string> {
+  async createMeeting(
+    name: string,
+    { e2ee = false, guestsAllowed = true, groupsCanWork = false } = {},
+  ): Promise<string> {
     const data = await this.#post('api/meeting', {
       meeting_name: name,
       meeting_type: 'instant',
@@ -372,7 +375,7 @@ export class Api {
       ...(typeof data.account_name === 'string' && { accountName: data.account_name }),
       code: data.code,
       needsAccount: data.needs_account === true,
-      ...(data.registration && { registration: data.registration }),
+      ...(data.registration && { registration: data.registration as RegistrationNotice }),
       needsPassword: data.needs_password === true,
       isHost: data.is_host === true,
       e2ee: data.e2ee === true,

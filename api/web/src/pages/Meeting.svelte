@@ -66,7 +66,12 @@
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
   const mayJoin = $derived(
-    hasWebRtc() && entry.step === 'ready' && !entry.hasEnded && !registers && call?.phase !== 'ended' && !call?.waitsAgain,
+    hasWebRtc() &&
+      entry.step === 'ready' &&
+      !entry.hasEnded &&
+      !registers &&
+      call?.phase !== 'ended' &&
+      !call?.waitsAgain,
   );
   const whenLoaded = import('./call-code').then(({ Call, CallView, installDebug, prefetch }) => {
     prefetch();
@@ -246,7 +251,10 @@
     {#if call}{@render waysOn(call, true)}{/if}
   </Message>
 {:else if entry.step === 'ready' && registers}
-  <Lazy page={import('../features/registrations/RegistrationPage.svelte')} props={{ api, meeting, preview: entry.preview, confirmation }} />
+  <Lazy
+    page={import('../features/registrations/RegistrationPage.svelte')}
+    props={{ api, meeting, preview: entry.preview, confirmation }}
+  />
 {:else if !hasWebRtc()}
   <Message title={text.prejoin.noWebRtc} details={text.prejoin.noWebRtcHint} />
 {:else if entry.step === 'choosing'}

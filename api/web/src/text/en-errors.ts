@@ -1,5 +1,5 @@
 // English error messages. Each names the cause and what to do about it. A feature has its own in its `en-errors.ts`.
-import { number } from './english';
+import { number } from './english.ts';
 
 export const enErrors = {
   /** Messages keyed by the error code or close reason from the server or the client library. */
@@ -68,7 +68,8 @@ export const enErrors = {
   /** The message for an error without a text of its own. */
   limits: {
     date: (max: number) => `One date can have up to ${number(max)} of these. Delete one, or choose another date.`,
-    series: (max: number) => `One series can have up to ${number(max)} of these. Delete old ones, or start a new series.`,
+    series: (max: number) =>
+      `One series can have up to ${number(max)} of these. Delete old ones, or start a new series.`,
     full: (max: number) => `All ${number(max)} places are taken. Ask the host for an invitation.`,
     other: (max: number) => `The limit of ${number(max)} is reached. Remove one before you add another.`,
   },

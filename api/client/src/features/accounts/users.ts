@@ -48,8 +48,8 @@ export class Users {
   /** The occurrences that a user took part in, newest first. */
   async calls(user: string, cursor = ''): Promise<{ items: PersonsCall[]; next: string | undefined }> {
     const path = `api/people/${encodeURIComponent(user)}/calls?cursor=${encodeURIComponent(cursor)}` as const;
-    const { data, next_cursor: next } = await this.api.request('GET', path);
-    return { items: data, next };
+    const items = await this.api.request('GET', path);
+    return { items, next: items.next_cursor };
   }
 
   /** All data about a user, as a JSON file. */

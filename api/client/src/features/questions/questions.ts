@@ -87,7 +87,8 @@ export class Questions extends Emitter<QuestionEvents> {
 
   #change({ reset, questions = [], votes = {}, removed = [], more }: QuestionList): void {
     const asked = questions.filter(
-      ({ id, status, own }) => (status === 'open' || status === 'pending') && own !== true && this.#all.get(id) === undefined,
+      ({ id, status, own }) =>
+        (status === 'open' || status === 'pending') && own !== true && this.#all.get(id) === undefined,
     );
     if (reset === true) this.#all.reset(questions, more === true);
     for (const question of questions) this.#all.set(question);

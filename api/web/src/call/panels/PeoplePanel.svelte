@@ -111,7 +111,15 @@
         <VirtualList items={people.hands} {key} rowHeight={ROW_HEIGHT} label={handsText.title} testid="hands">
           {#snippet row(member)}
             {@const handPlace = roster.handPlaces.get(member.id) ?? 0}
-            <PersonRow {roster} {webinar} {member} {menu} {handPlace} oninvite={isHost ? invite : undefined} onfloor={needsFloor(member) ? toggleFloor : undefined} />
+            <PersonRow
+              {roster}
+              {webinar}
+              {member}
+              {menu}
+              {handPlace}
+              oninvite={isHost ? invite : undefined}
+              onfloor={needsFloor(member) ? toggleFloor : undefined}
+            />
           {/snippet}
         </VirtualList>
       </Section>
@@ -128,7 +136,9 @@
         {#snippet row(member)}<PersonRow {roster} {webinar} {member} {menu} />{/snippet}
       </VirtualList>
       {#if search !== '' && roster.isPartial && people.all.length >= pages * ROSTER_LIMIT}
-        <button type="button" class="button plain small" data-testid="more-people" onclick={() => (pages += 1)}>{peopleText.more}</button>
+        <button type="button" class="button plain small" data-testid="more-people" onclick={() => (pages += 1)}>
+          {peopleText.more}
+        </button>
       {/if}
       {#if people.all.length === 0}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
     </Section>

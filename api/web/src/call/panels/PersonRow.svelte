@@ -45,7 +45,11 @@
 {/snippet}
 
 <div class="person flex-row hover-fill" data-participant={member.id}>
-  <PersonName {roster} {member} note={member.stage === 'invited' ? webinarText.isInvited : hasFloor ? menuText.floor.has : undefined} />
+  <PersonName
+    {roster}
+    {member}
+    note={member.stage === 'invited' ? webinarText.isInvited : hasFloor ? menuText.floor.has : undefined}
+  />
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
     <span class="state raised" title={handsText.place(handPlace)} aria-label={handsText.place(handPlace)} role="img">

@@ -17,10 +17,18 @@
 </script>
 
 <Dialog title={words.title(name)} name="calls" {onclose}>
-  <PagedTable {list} label={words.action} columns={[words.meeting, words.time]} key={(one) => `${one.meeting_id} ${one.started_at}`} testid="calls">
+  <PagedTable
+    {list}
+    label={words.action}
+    columns={[words.meeting, words.time]}
+    key={(one) => `${one.meeting_id} ${one.started_at}`}
+    testid="calls"
+  >
     {#snippet empty()}<Empty icon="calendar" title={words.none} />{/snippet}
     {#snippet row({ meeting_id: meeting, meeting_name: title, started_at: since, ended_at: until })}
-      <td><a href={sectionLink('meetings', { meeting, since, ...(until !== null && { until }) })}><bdi>{title}</bdi></a></td>
+      <td>
+        <a href={sectionLink('meetings', { meeting, since, ...(until !== null && { until }) })}><bdi>{title}</bdi></a>
+      </td>
       <td>{range(since, until)}</td>
     {/snippet}
   </PagedTable>

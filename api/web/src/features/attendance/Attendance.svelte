@@ -39,7 +39,10 @@
       if (untrack(() => search) === '') return read(cursor);
       const all = await (everyone ??= readAll((next) => read(next, 10 * PAGE)));
       const [found, from] = [all.filter((one) => matches(one, search)), Number(cursor ?? 0)];
-      return { items: found.slice(from, from + PAGE), next: found.length > from + PAGE ? String(from + PAGE) : undefined };
+      return {
+        items: found.slice(from, from + PAGE),
+        next: found.length > from + PAGE ? String(from + PAGE) : undefined,
+      };
     });
   }
 

@@ -40,7 +40,8 @@
     return by === 'name' ? found : found.sort((one, other) => other[by] - one[by]);
   }
 
-  const download = (): Promise<void> => save('attendance of all dates.csv', (options) => recap.exportSeriesAttendance(options));
+  const download = (): Promise<void> =>
+    save('attendance of all dates.csv', (options) => recap.exportSeriesAttendance(options));
 </script>
 
 <Loaded promise={loading}>
@@ -71,7 +72,9 @@
                 <th scope="col">{attendanceText.columns.name}</th>
                 <th scope="col">{words.attended}</th>
                 <th scope="col">{words.absent}</th>
-                {#each dates as date (date)}<th scope="col" title={dateTime(date)}>{day.format(Date.parse(date))}</th>{/each}
+                {#each dates as date (date)}<th scope="col" title={dateTime(date)}>
+                    {day.format(Date.parse(date))}
+                  </th>{/each}
               </tr>
             </thead>
             <tbody>
@@ -92,7 +95,9 @@
         </div>
       {/if}
       {#if found.length > room}
-        <button type="button" class="button plain small" onclick={() => (room += STEP)}>{portalText.portal.showMore}</button>
+        <button type="button" class="button plain small" onclick={() => (room += STEP)}>
+          {portalText.portal.showMore}
+        </button>
       {/if}
     </Card>
   {/snippet}

@@ -25,7 +25,8 @@ export function occurrenceAt<T extends Period & { is_preparation?: boolean }>(
 ): { occurrence: T | undefined; isExact: boolean } {
   // A `+` in a time zone offset becomes a space unless it is escaped.
   const time = Date.parse(at?.replace(/ (?=\d\d:\d\d$)/u, '+') ?? '');
-  if (Number.isNaN(time)) return { occurrence: all.findLast((one) => one.is_preparation !== true) ?? all.at(-1), isExact: true };
+  if (Number.isNaN(time))
+    return { occurrence: all.findLast((one) => one.is_preparation !== true) ?? all.at(-1), isExact: true };
   const distance = (one: T): number => Math.max(0, Date.parse(one.started_at) - time, time - Date.parse(one.ended_at));
   const least = Math.min(...all.map(distance));
   return { occurrence: all.findLast((one) => distance(one) === least), isExact: least === 0 };

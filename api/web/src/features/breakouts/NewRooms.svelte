@@ -53,7 +53,12 @@
   <p class="quiet">{words.intro}</p>
   {#if prepared[0]}
     {@const { planned_for: date } = prepared[0]}
-    <button type="button" class="button" data-testid="use-groups" onclick={() => void requests.create(() => breakouts.client.usePlanned(date))}>
+    <button
+      type="button"
+      class="button"
+      data-testid="use-groups"
+      onclick={() => void requests.create(() => breakouts.client.usePlanned(date))}
+    >
       {words.usePrepared(prepared.length, dayOf(date))}
     </button>
   {/if}

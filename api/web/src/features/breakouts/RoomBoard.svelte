@@ -135,7 +135,13 @@
           <p class="panel-hint">{people.length === 0 ? words.empty : breakoutsText.people(people.length)}</p>
         </div>
         {#if result !== undefined}
-          <button type="button" class="button plain small" aria-label={words.resultOf(name)} data-testid="show-result" onclick={() => void show(result)}>
+          <button
+            type="button"
+            class="button plain small"
+            aria-label={words.resultOf(name)}
+            data-testid="show-result"
+            onclick={() => void show(result)}
+          >
             {words.result}
           </button>
         {:else if breakouts.canEnter(id)}

@@ -28,7 +28,9 @@
 
   /** A link from a person's calls names one of them. */
   let period = $state.raw<{ since?: string; until?: string }>(
-    Object.fromEntries([...new URLSearchParams(location.search)].filter(([name]) => name === 'since' || name === 'until')),
+    Object.fromEntries(
+      [...new URLSearchParams(location.search)].filter(([name]) => name === 'since' || name === 'until'),
+    ),
   );
 
   function choose(date: string): void {
@@ -102,9 +104,17 @@
       <Card title={qualityText.title} description={qualityText.intro}>
         <label class="field day">
           <span>{qualityText.day}</span>
-          <input class="text-input" type="date" value={period.since === undefined ? '' : wallClock(period.since, zone()).date} data-testid="quality-day" onchange={({ currentTarget }) => choose(currentTarget.value)} />
+          <input
+            class="text-input"
+            type="date"
+            value={period.since === undefined ? '' : wallClock(period.since, zone()).date}
+            data-testid="quality-day"
+            onchange={({ currentTarget }) => choose(currentTarget.value)}
+          />
         </label>
-        {#if one.meeting_type === 'recurring' && period.since === undefined}<p class="quiet">{qualityText.latestOccurrence}</p>{/if}
+        {#if one.meeting_type === 'recurring' && period.since === undefined}<p class="quiet">
+            {qualityText.latestOccurrence}
+          </p>{/if}
         {#key period}<MeetingQuality {api} {meeting} {...period} live={isLive && period.until === undefined} />{/key}
       </Card>
     {/if}

@@ -161,11 +161,13 @@
   </label>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
   <div class="actions flex-row">
-    <button class="button small" data-testid="save-poll">{canStart ? pollPanelText.start : pollPanelText.saveDraft}</button>
-    {#if canStart}
-    <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
-      {pollPanelText.saveDraft}
+    <button class="button small" data-testid="save-poll">
+      {canStart ? pollPanelText.start : pollPanelText.saveDraft}
     </button>
+    {#if canStart}
+      <button type="button" class="button plain small" data-testid="save-draft" onclick={() => void save(true)}>
+        {pollPanelText.saveDraft}
+      </button>
     {/if}
     <button type="button" class="button plain small" onclick={oncancel}>{text.activities.cancel}</button>
   </div>

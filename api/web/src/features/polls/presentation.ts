@@ -8,7 +8,9 @@ const ORDER = { open: 0, draft: 1, closed: 2 };
 /** Open polls first, then drafts, beginning with today's; each newest first. */
 export function inOrder(polls: readonly PollInfo[]): PollInfo[] {
   const byDate = (one: PollInfo, other: PollInfo): number => (one.status === 'draft' ? todayFirst(one, other) : 0);
-  return [...polls].sort((one, other) => ORDER[one.status] - ORDER[other.status] || byDate(one, other) || (one.id < other.id ? 1 : -1));
+  return [...polls].sort(
+    (one, other) => ORDER[one.status] - ORDER[other.status] || byDate(one, other) || (one.id < other.id ? 1 : -1),
+  );
 }
 
 export interface OptionResult {

@@ -30,7 +30,8 @@
     editing = undefined;
   }
 
-  const remove = (id: string): void => void requests.run(prepared.change(api.inMeeting(meeting, 'DELETE', `polls/${id}`)));
+  const remove = (id: string): void =>
+    void requests.run(prepared.change(api.inMeeting(meeting, 'DELETE', `polls/${id}`)));
 </script>
 
 <Card title={words.polls} description={words.pollsHint} testid="draft-polls">
@@ -39,8 +40,18 @@
       {#each polls as poll (poll.id)}
         <li class="flex-row" data-testid="draft-poll">
           <bdi class="flex-fill wrap-text">{poll.question}</bdi>
-          <IconButton icon="edit" size={18} label={words.about(words.edit, poll.question)} onclick={() => (editing = new PollDraftState(poll, poll.id))} />
-          <IconButton icon="delete" size={18} label={words.about(words.delete, poll.question)} onclick={() => remove(poll.id)} />
+          <IconButton
+            icon="edit"
+            size={18}
+            label={words.about(words.edit, poll.question)}
+            onclick={() => (editing = new PollDraftState(poll, poll.id))}
+          />
+          <IconButton
+            icon="delete"
+            size={18}
+            label={words.about(words.delete, poll.question)}
+            onclick={() => remove(poll.id)}
+          />
         </li>
       {/each}
     </ul>
@@ -54,7 +65,12 @@
     </Loaded>
   {:else}
     <div class="control-row">
-      <button type="button" class="button plain small" data-testid="add-poll" onclick={() => (editing = new PollDraftState())}>
+      <button
+        type="button"
+        class="button plain small"
+        data-testid="add-poll"
+        onclick={() => (editing = new PollDraftState())}
+      >
         {words.addPoll}
       </button>
     </div>

@@ -29,7 +29,10 @@
   let places = $state(Object.fromEntries(people.map((one) => [one.id, placeOf(one)])));
   let isSaved = $state(false);
   const names = $derived(
-    Array.from({ length: Math.min(count ?? 0, MAX_GROUPS) }, (_, place) => groups[place]?.name ?? words.group(place + 1)),
+    Array.from(
+      { length: Math.min(count ?? 0, MAX_GROUPS) },
+      (_, place) => groups[place]?.name ?? words.group(place + 1),
+    ),
   );
 
   function placeOf({ participant_id: id }: Invitee): number {
@@ -44,7 +47,9 @@
 
   /** The invitees with a participant id for everyone in a group. Those who have never come get one now. */
   async function withRecords(): Promise<readonly Invitee[]> {
-    const unknown = people.filter(({ id, participant_id: own }) => own == null && names[places[id] ?? -1] !== undefined);
+    const unknown = people.filter(
+      ({ id, participant_id: own }) => own == null && names[places[id] ?? -1] !== undefined,
+    );
     if (unknown.length === 0) return people;
     const participants = unknown.map(({ id }) => id);
     await api.inMeeting(meeting, 'POST', 'participants', { participants, send_invitation: false });
@@ -53,8 +58,12 @@
 
   async function save(): Promise<void> {
     const known = await withRecords();
-    const membersOf = (place: number): string[] => known.flatMap((one) => (places[one.id] === place ? (one.participant_id ?? []) : []));
-    const plan = { planned_for: groups[0]?.planned_for ?? date, groups: names.map((name, place) => ({ name, participants: membersOf(place) })) };
+    const membersOf = (place: number): string[] =>
+      known.flatMap((one) => (places[one.id] === place ? (one.participant_id ?? []) : []));
+    const plan = {
+      planned_for: groups[0]?.planned_for ?? date,
+      groups: names.map((name, place) => ({ name, participants: membersOf(place) })),
+    };
     await prepared.change(api.inMeeting(meeting, 'PUT', 'planned-groups', plan));
     isSaved = true;
   }
@@ -77,7 +86,12 @@
           {@const name = person.name || (person.email ?? person.id)}
           <li class="flex-row">
             <bdi class="flex-fill wrap-text">{name}</bdi>
-            <select class="text-input" aria-label={words.groupOf(name)} bind:value={places[person.id]} data-testid="group-of">
+            <select
+              class="text-input"
+              aria-label={words.groupOf(name)}
+              bind:value={places[person.id]}
+              data-testid="group-of"
+            >
               <option value={-1}>{words.noGroup}</option>
               {#each names as group, place (place)}<option value={place}>{group}</option>{/each}
             </select>
@@ -88,7 +102,9 @@
     <div class="control-row">
       <button class="button small" data-testid="save-groups">{words.save}</button>
       {#if names.length > 0 && people.length > 0}
-        <button type="button" class="button plain small" data-testid="shuffle-groups" onclick={shuffle}>{words.shuffle}</button>
+        <button type="button" class="button plain small" data-testid="shuffle-groups" onclick={shuffle}>
+          {words.shuffle}
+        </button>
       {/if}
       <p class="quiet" role="status" data-testid="groups-saved">{isSaved ? words.saved : ''}</p>
     </div>

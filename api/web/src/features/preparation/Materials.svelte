@@ -23,7 +23,13 @@
 </script>
 
 {#if features.whiteboard_enabled}
-  <SlidesCard api={prepared.api} meeting={prepared.meeting} decks={materials.decks} onchange={() => void requests.run(prepared.load())} {...dated} />
+  <SlidesCard
+    api={prepared.api}
+    meeting={prepared.meeting}
+    decks={materials.decks}
+    onchange={() => void requests.run(prepared.load())}
+    {...dated}
+  />
 {/if}
 <DraftPolls {prepared} polls={materials.polls} {...dated} />
 {#if date !== undefined && features.breakout_rooms_enabled}

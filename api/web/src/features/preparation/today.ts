@@ -7,8 +7,10 @@ const TODAY_MS = 12 * 3_600_000;
 
 /** Sorts what is for today first, then what has no date, and then the other dates, nearest first. */
 export function todayFirst(one: Dated, other: Dated, now = Date.now()): number {
-  const distance = ({ planned_for: date }: Dated): number => date === undefined ? TODAY_MS : Math.abs(Date.parse(date) - now);
+  const distance = ({ planned_for: date }: Dated): number =>
+    date === undefined ? TODAY_MS : Math.abs(Date.parse(date) - now);
   return distance(one) - distance(other);
 }
 
-export const dayOf = (date: string): string => new Date(date).toLocaleDateString(language, { weekday: 'short', day: 'numeric', month: 'short' });
+export const dayOf = (date: string): string =>
+  new Date(date).toLocaleDateString(language, { weekday: 'short', day: 'numeric', month: 'short' });

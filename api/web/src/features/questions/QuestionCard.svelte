@@ -104,7 +104,9 @@
     <header>
       <p class="name wrap-text quiet">
         <bdi>{name}</bdi>
-        <GuestMark person={question} />{#if !isPublic}{` · ${question.status === 'pending' ? questionsText.pending : questionsText.dismissed}`}{/if}
+        <GuestMark
+          person={question}
+        />{#if !isPublic}{` · ${question.status === 'pending' ? questionsText.pending : questionsText.dismissed}`}{/if}
       </p>
       {#if questions}
         <ActionMenu
@@ -147,10 +149,20 @@
     {:else if questions && isHost && question.status === 'pending'}
       {@const { client } = questions}
       <div class="actions">
-        <button type="button" class="button small" data-testid="approve-question" onclick={() => void run(client.restore(question.id))}>
+        <button
+          type="button"
+          class="button small"
+          data-testid="approve-question"
+          onclick={() => void run(client.restore(question.id))}
+        >
           {questionsText.approve}
         </button>
-        <button type="button" class="button plain small" data-testid="dismiss-pending" onclick={() => void run(client.dismiss(question.id))}>
+        <button
+          type="button"
+          class="button plain small"
+          data-testid="dismiss-pending"
+          onclick={() => void run(client.dismiss(question.id))}
+        >
           {questionsText.dismiss}
         </button>
       </div>

@@ -111,7 +111,14 @@
       {#if expiry === ON_DATE}
         <label class="field">
           <span>{words.lastDay}</span>
-          <input class="text-input" type="date" required min={wallClock(new Date(), zone()).date} data-testid="share-last-day" bind:value={lastDay} />
+          <input
+            class="text-input"
+            type="date"
+            required
+            min={wallClock(new Date(), zone()).date}
+            data-testid="share-last-day"
+            bind:value={lastDay}
+          />
         </label>
       {/if}
     </div>

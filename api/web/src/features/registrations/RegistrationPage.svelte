@@ -10,17 +10,17 @@
   import MeetingFacts from '../meetings/MeetingFacts.svelte';
   import { registrationsText as words } from './en-portal';
 
-  interface Props {
-    api: Api;
-    meeting: string;
-    preview: MeetingPreview | undefined;
-    /** The token from a confirmation link. */
-    confirmation: string | undefined;
-  }
+  /** `confirmation` is the token from a confirmation link. */
+  let {
+    api,
+    meeting,
+    preview,
+    confirmation,
+  }: { api: Api; meeting: string; preview: MeetingPreview | undefined; confirmation: string | undefined } = $props();
 
-  let { api, meeting, preview, confirmation }: Props = $props();
-
-  const requests = new Requests((error) => error instanceof ApiError && error.code === 'INVITATION_NOT_FOUND' ? words.expired : errorMessage(error));
+  const requests = new Requests((error) =>
+    error instanceof ApiError && error.code === 'INVITATION_NOT_FOUND' ? words.expired : errorMessage(error),
+  );
   const link = $derived(linkTo(location.origin, meeting));
   let [name, email] = $state(['', '']);
   let isSent = $state(false);
@@ -28,7 +28,9 @@
 
   async function register(event: SubmitEvent): Promise<void> {
     event.preventDefault();
-    isSent = await requests.create(() => api.inMeeting(meeting, 'POST', 'registrations', { name, email }));
+    isSent = await requests.create(
+      async () => void (await api.inMeeting(meeting, 'POST', 'registrations', { name, email })),
+    );
   }
 
   /** It takes a click, because mail servers open the links in incoming emails. */
@@ -45,20 +47,28 @@
   {@const { status, invitation } = result}
   <Message title={words.results[status]} details={words.resultHints[status]}>
     {#if status === 'approved'}
-      <a class="button" href={invitation === null ? signInLink() : `${link}#invitation=${invitation}`} data-testid="registered">
+      <a
+        class="button"
+        href={invitation === null ? signInLink() : `${link}#invitation=${invitation}`}
+        data-testid="registered"
+      >
         {invitation === null ? text.landing.signIn : words.open}
       </a>
     {/if}
   </Message>
 {:else if confirmation !== undefined}
   <Message title={words.confirmTitle} details={preview?.name ?? ''}>
-    <button class="button" data-testid="confirm-registration" onclick={() => void requests.create(confirm)}>{words.confirm}</button>
+    <button class="button" data-testid="confirm-registration" onclick={() => void requests.create(confirm)}>
+      {words.confirm}
+    </button>
     {#if requests.error !== ''}<a class="button plain" href={link}>{words.register}</a>{/if}
     {@render failure()}
   </Message>
 {:else if isSent}
   <Message title={words.sent} details={words.sentHint(email)}>
-    <button class="button plain" data-testid="other-address" onclick={() => (isSent = false)}>{words.otherAddress}</button>
+    <button class="button plain" data-testid="other-address" onclick={() => (isSent = false)}>
+      {words.otherAddress}
+    </button>
   </Message>
 {:else if preview?.registration}
   {@const { is_open: isOpen, needs_approval: needsApproval, description } = preview.registration}
@@ -70,12 +80,29 @@
         <form class="stack" onsubmit={(event) => void register(event)}>
           <label class="field">
             <span>{words.name}</span>
-            <input class="text-input" dir="auto" autocomplete="name" maxlength="100" required bind:value={name} data-testid="registration-name" />
+            <input
+              class="text-input"
+              dir="auto"
+              autocomplete="name"
+              maxlength="100"
+              required
+              bind:value={name}
+              data-testid="registration-name"
+            />
           </label>
           <label class="field">
             <span>{words.email}</span>
             <!-- The type `email` would refuse international addresses. -->
-            <input class="text-input" dir="ltr" inputmode="email" autocomplete="email" autocapitalize="off" required bind:value={email} data-testid="registration-email" />
+            <input
+              class="text-input"
+              dir="ltr"
+              inputmode="email"
+              autocomplete="email"
+              autocapitalize="off"
+              required
+              bind:value={email}
+              data-testid="registration-email"
+            />
           </label>
           <p class="quiet">{words.privacy} {needsApproval ? words.needsApproval : ''}</p>
           <button class="button" data-testid="register">{words.register}</button>

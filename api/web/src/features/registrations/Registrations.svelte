@@ -25,13 +25,19 @@
   const having = (status: Registration['status']): Registration[] => (all ?? []).filter((one) => one.status === status);
   const pending = $derived(having('pending'));
   const found = $derived(
-    [...pending, ...having('approved'), ...having('declined')].filter(({ name, email }) => folded(`${name} ${email}`).includes(folded(search))),
+    [...pending, ...having('approved'), ...having('declined')].filter(({ name, email }) =>
+      folded(`${name} ${email}`).includes(folded(search)),
+    ),
   );
   const came = $derived((all ?? []).filter(({ joined_at: at }) => at !== null).length);
 
   async function load(): Promise<void> {
     all = await readAll(async (cursor) => {
-      const page = await api.inMeeting(meeting.id, 'GET', `registrations?limit=1000${cursor === undefined ? '' : `&cursor=${cursor}`}`);
+      const page = await api.inMeeting(
+        meeting.id,
+        'GET',
+        `registrations?limit=1000${cursor === undefined ? '' : `&cursor=${cursor}`}`,
+      );
       return { items: page.registrations, next: page.next_cursor };
     });
   }
@@ -48,7 +54,10 @@
   }
 
   async function download(): Promise<void> {
-    saveFile(await api.download(meeting.id, `registrations/export?${exportQuery()}`), `${meeting.meeting_name} registrations.csv`);
+    saveFile(
+      await api.download(meeting.id, `registrations/export?${exportQuery()}`),
+      `${meeting.meeting_name} registrations.csv`,
+    );
   }
 
   void requests.run(load());
@@ -56,20 +65,49 @@
 
 {#snippet decision(one: Registration, status: 'approved' | 'declined', label: string)}
   {#if one.status !== status && meeting.status !== 'ended'}
-    <button type="button" class="button plain small" aria-label={words.about(label, one.name)} data-testid="mark-{status}" onclick={() => void requests.run(decide([one], status))}>
+    <button
+      type="button"
+      class="button plain small"
+      aria-label={words.about(label, one.name)}
+      data-testid="mark-{status}"
+      onclick={() => void requests.run(decide([one], status))}
+    >
       {label}
     </button>
   {/if}
 {/snippet}
 
-<Card title={words.title} description={all === undefined ? '' : all.length === 0 ? words.none : words.totals(having('approved').length, pending.length, came)} testid="registrations">
+<Card
+  title={words.title}
+  description={all === undefined
+    ? ''
+    : all.length === 0
+      ? words.none
+      : words.totals(having('approved').length, pending.length, came)}
+  testid="registrations"
+>
   {#snippet actions()}
     {#if pending.length > 1}
-      <button type="button" class="button small" data-testid="approve-all" onclick={() => void requests.run(decide(pending, 'approved'))}>{words.approveAll}</button>
+      <button
+        type="button"
+        class="button small"
+        data-testid="approve-all"
+        onclick={() => void requests.run(decide(pending, 'approved'))}
+      >
+        {words.approveAll}
+      </button>
     {/if}
-    {#if all?.length}<DownloadButton label={portalText.portal.downloadCsv} testid="download-registrations" save={download} />{/if}
+    {#if all?.length}<DownloadButton
+        label={portalText.portal.downloadCsv}
+        testid="download-registrations"
+        save={download}
+      />{/if}
   {/snippet}
-  {#if all !== undefined && all.length > 10}<SearchField label={words.search} value={search} onsearch={(text) => (search = text)} />{/if}
+  {#if all !== undefined && all.length > 10}<SearchField
+      label={words.search}
+      value={search}
+      onsearch={(text) => (search = text)}
+    />{/if}
   <ul class="bare-list stack">
     {#each found.slice(0, room) as one (one.email)}
       <li class="wrap-row" data-testid="registrant">
@@ -88,7 +126,9 @@
     {/each}
   </ul>
   {#if found.length > room}
-    <button type="button" class="button plain small" onclick={() => (room += STEP)}>{portalText.portal.showMore}</button>
+    <button type="button" class="button plain small" onclick={() => (room += STEP)}>
+      {portalText.portal.showMore}
+    </button>
   {/if}
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </Card>

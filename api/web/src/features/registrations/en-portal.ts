@@ -15,7 +15,11 @@ export const registrationsText = translated('registrations', {
   confirmTitle: 'Confirm your registration',
   confirm: 'Confirm registration',
   expired: 'This link has expired. Register again to get a new one.',
-  results: { approved: "You're registered", pending: 'Waiting for approval', declined: 'Your registration was declined' },
+  results: {
+    approved: "You're registered",
+    pending: 'Waiting for approval',
+    declined: 'Your registration was declined',
+  },
   resultHints: {
     approved: 'Your personal link and a calendar entry are on their way by email.',
     pending: "You'll get your personal link by email once a host has approved your registration.",

@@ -18,7 +18,10 @@
   /** Only what the main room denies can differ in a breakout room, and only if no policy locks it. */
   const inGroups = $derived(
     (['draw', 'share_screen'] as const).filter(
-      (name) => form.features.breakout_rooms_enabled && form.denied.includes(name) && !policy?.locked.includes(`attendee_permissions.${name}`),
+      (name) =>
+        form.features.breakout_rooms_enabled &&
+        form.denied.includes(name) &&
+        !policy?.locked.includes(`attendee_permissions.${name}`),
     ),
   );
 
@@ -34,9 +37,15 @@
 </script>
 
 <Card title={everyoneText.attendeesCan} description={everyoneText.exceptions}>
-  <div><PermissionSwitches {names} denied={form.denied} locked={policy?.locked} onchange={set} />
+  <div>
+    <PermissionSwitches {names} denied={form.denied} locked={policy?.locked} onchange={set} />
     {#each inGroups as name (name)}
-      <Switch label={schedulingText.inGroups[name]} on={form.inGroups[name]} testid="in-groups-{name}" onchange={(isOn) => setInGroups(name, isOn)} />
+      <Switch
+        label={schedulingText.inGroups[name]}
+        on={form.inGroups[name]}
+        testid="in-groups-{name}"
+        onchange={(isOn) => setInGroups(name, isOn)}
+      />
     {/each}
   </div>
 </Card>

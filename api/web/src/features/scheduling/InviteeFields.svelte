@@ -107,7 +107,9 @@
                 <label class="flex-row">
                   <input
                     type="checkbox"
-                    bind:checked={() => person.role === 'presenter', (on) => (person.role = on ? 'presenter' : 'attendee')}
+                    bind:checked={
+                      () => person.role === 'presenter', (on) => (person.role = on ? 'presenter' : 'attendee')
+                    }
                     aria-label={words.isPanellist(name)}
                     data-testid="panellist"
                   />

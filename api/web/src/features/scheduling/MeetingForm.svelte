@@ -151,7 +151,7 @@
     <AccessFields bind:form {policy} hasPassword={meeting?.has_password ?? false} />
     {#if kindOf(form.denied) === 'webinar' || meeting?.webinar}
       {@const hasPassword = form.password !== '' || (meeting?.has_password === true && !form.removesPassword)}
-      <WebinarFields bind:form {hasPassword} {sendsMail} />
+      <WebinarFields bind:form {hasPassword} sendsMail={me.sends_mail} />
     {/if}
     <AttendeeFields bind:form {policy} />
     {#if (initial.e2ee || hasRight(policy, 'encrypt')) && kindOf(form.denied) !== 'webinar'}

@@ -35,7 +35,8 @@
   const notifies = $derived(sendsMail && details.list.invitees.length > 0);
 
   const starts = $derived(details.upcoming.map(({ id }) => id));
-  const materialsOf = ({ id }: Occurrence): Found => prepared.where((date) => isPlannedFor(date, id, starts, recurrence.moved));
+  const materialsOf = ({ id }: Occurrence): Found =>
+    prepared.where((date) => isPlannedFor(date, id, starts, recurrence.moved));
 
   let preparing = $state.raw<Occurrence | undefined>();
   let moving = $state.raw<Occurrence | undefined>();
@@ -85,7 +86,9 @@
               <small class="quiet">{words.insteadOf(dateTime(row.movedFrom))}</small>
             {/if}
             {#if decks.length + polls.length + groups.length > 0}
-              <small class="quiet" data-testid="prepared">{preparationText.summary(decks.length, polls.length, groups.length)}</small>
+              <small class="quiet" data-testid="prepared">
+                {preparationText.summary(decks.length, polls.length, groups.length)}
+              </small>
             {/if}
           </div>
           {#if details.canEdit}
@@ -111,9 +114,19 @@
   </Card>
 {/if}
 {#if preparing}
-  <Dialog title={preparationText.title(dateTime(preparing.start_time))} name="prepare" onclose={() => (preparing = undefined)}>
+  <Dialog
+    title={preparationText.title(dateTime(preparing.start_time))}
+    name="prepare"
+    onclose={() => (preparing = undefined)}
+  >
     <div class="stack">
-      <Materials {prepared} materials={materialsOf(preparing)} features={meeting.features} invitees={details.list.invitees} date={plannedTimeOf(preparing.id, recurrence.moved)} />
+      <Materials
+        {prepared}
+        materials={materialsOf(preparing)}
+        features={meeting.features}
+        invitees={details.list.invitees}
+        date={plannedTimeOf(preparing.id, recurrence.moved)}
+      />
     </div>
   </Dialog>
 {:else if moving}

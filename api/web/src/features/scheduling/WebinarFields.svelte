@@ -29,7 +29,13 @@
 <Card title={words.title} testid="webinar-fields">
   <div>
     {#each SWITCHES as name (name)}
-      <Switch label={words[name]} hint={words.hints[name]} on={form.webinar[name]} testid="webinar-{name}" onchange={(isOn) => set(name, isOn)} />
+      <Switch
+        label={words[name]}
+        hint={words.hints[name]}
+        on={form.webinar[name]}
+        testid="webinar-{name}"
+        onchange={(isOn) => set(name, isOn)}
+      />
     {/each}
   </div>
   <label class="field">

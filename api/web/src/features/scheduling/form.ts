@@ -1,5 +1,14 @@
 // The values of the scheduling form, and their conversion from and to the fields of a meeting.
-import type { Invitee, MeetingDefaults, MeetingPlan, PermissionName, PlannedMeeting, Recipient, WebinarSettings, BreakoutPermissions } from '@plenary/client';
+import type {
+  Invitee,
+  MeetingDefaults,
+  MeetingPlan,
+  PermissionName,
+  PlannedMeeting,
+  Recipient,
+  WebinarSettings,
+  BreakoutPermissions,
+} from '@plenary/client';
 
 import { instantOf, isComplete, wallClock } from '../../portal/wall-clock';
 import { knownZone } from '../../text/time';

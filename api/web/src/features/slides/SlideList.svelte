@@ -57,7 +57,11 @@
         <li class="wrap-row" data-testid="deck" data-ready={ready} data-pages={pages}>
           <div class="break-anywhere">
             <strong dir="auto">{deck.name}</strong>
-            <p class="field-hint">{isIncomplete ? words.incomplete(ready, pages) : words.count(pages)}{deck.planned_for === undefined ? '' : ` · ${dayOf(deck.planned_for)}`}</p>
+            <p class="field-hint">
+              {isIncomplete ? words.incomplete(ready, pages) : words.count(pages)}{deck.planned_for === undefined
+                ? ''
+                : ` · ${dayOf(deck.planned_for)}`}
+            </p>
           </div>
           <div class="control-row">{@render actions(deck, ready)}</div>
         </li>

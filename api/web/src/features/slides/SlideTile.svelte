@@ -90,7 +90,9 @@
 
   const id = untrack(() => whiteboard.id);
   const slides = untrack(() => new Slides(whiteboards.meeting));
-  const images = new SlideImages(slides, id, (number) => whiteboard.slides?.current?.page === number ? whiteboard.slides.key : undefined);
+  const images = new SlideImages(slides, id, (number) =>
+    whiteboard.slides?.current?.page === number ? whiteboard.slides.key : undefined,
+  );
   const turns = new Turns(
     () => whiteboard.slides?.current?.page,
     (page) => slides.turn(id, page),
@@ -219,7 +221,9 @@
       images.load(next, 'small').catch(ignoreFailedRequest);
   });
   /** The page that an attendee will probably need next. */
-  const upcoming = $derived(isShown && !isPresenter && page !== undefined && page === visible?.page && page < ready ? page + 1 : undefined);
+  const upcoming = $derived(
+    isShown && !isPresenter && page !== undefined && page === visible?.page && page < ready ? page + 1 : undefined,
+  );
   $effect(() => (upcoming === undefined ? undefined : images.prefetch(upcoming)));
   onMount(() => () => {
     if (whiteboards.drawingOnSlides === id) whiteboards.drawingOnSlides = undefined;

@@ -48,6 +48,8 @@ export class SlideImages {
   #download(page: number, size: SlideSize): Promise<Blob> {
     const plain = (): Promise<Blob> => this.slides.image(this.deck, page, size);
     const key = size === 'small' && this.#sealed?.page === page ? this.keyOf(page) : undefined;
-    return key === undefined || this.#sealed === undefined ? plain() : this.#sealed.open.then((open) => open(key)).catch(plain);
+    return key === undefined || this.#sealed === undefined
+      ? plain()
+      : this.#sealed.open.then((open) => open(key)).catch(plain);
   }
 }

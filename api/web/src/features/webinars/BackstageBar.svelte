@@ -16,7 +16,8 @@
 
   let wasBackstage = false;
   $effect(() => {
-    if (wasBackstage && !webinar.isBackstage) untrack(() => notices.show({ key: 'live', title: words.isLive, text: words.liveHint }));
+    if (wasBackstage && !webinar.isBackstage)
+      untrack(() => notices.show({ key: 'live', title: words.isLive, text: words.liveHint }));
     wasBackstage = webinar.isBackstage;
   });
 </script>
@@ -26,7 +27,12 @@
     <div class="banner" data-testid="backstage">
       <p>{words.notice}</p>
       {#if canModerate(roster.self)}
-        <button type="button" class="primary" data-testid="go-live" onclick={() => void requests.create(() => webinar.meeting.hostControls.goLive())}>
+        <button
+          type="button"
+          class="primary"
+          data-testid="go-live"
+          onclick={() => void requests.create(() => webinar.meeting.hostControls.goLive())}
+        >
           {words.goLive}
         </button>
       {/if}

@@ -21,7 +21,9 @@
 
   const query = $derived(new URLSearchParams(search));
   /** A preparation is only for those who were there, and for hosts. */
-  const occurrences = $derived(list.occurrences.filter((one) => one.is_preparation !== true || (one.people ?? one.own_seconds) !== null));
+  const occurrences = $derived(
+    list.occurrences.filter((one) => one.is_preparation !== true || (one.people ?? one.own_seconds) !== null),
+  );
   const { occurrence, isExact } = $derived(occurrenceAt(occurrences, query.get('at')));
   const place = $derived(occurrence === undefined ? 0 : occurrences.indexOf(occurrence));
   const link = $derived(linkTo(location.origin, meeting));

@@ -3562,7 +3562,8 @@ export const mail: MailTexts = {
   confirmation_subject: 'Bestätigen Sie Ihre Anmeldung: {meeting}',
   confirmation: 'Jemand hat Ihre E-Mail-Adresse eingegeben, um sich für dieses Meeting anzumelden.',
   confirmation_link: 'Anmeldung bestätigen',
-  confirmation_unwanted: 'Der Link ist zwei Tage gültig. Wenn Sie das nicht waren, ignorieren Sie diese E-Mail: Sie werden nicht angemeldet.',
+  confirmation_unwanted:
+    'Der Link ist zwei Tage gültig. Wenn Sie das nicht waren, ignorieren Sie diese E-Mail: Sie werden nicht angemeldet.',
   registered_subject: 'Sie sind angemeldet: {meeting}',
   registered: 'Sie sind für dieses Meeting angemeldet.',
   reminder_subject: 'In Kürze: {meeting}',

@@ -3557,7 +3557,8 @@ export const mail: MailTexts = {
   confirmation_subject: 'Confirme su inscripción: {meeting}',
   confirmation: 'Alguien ha introducido su dirección de correo para inscribirse en esta reunión.',
   confirmation_link: 'Confirmar inscripción',
-  confirmation_unwanted: 'El enlace es válido durante dos días. Si no ha sido usted, ignore este correo: no se hará la inscripción.',
+  confirmation_unwanted:
+    'El enlace es válido durante dos días. Si no ha sido usted, ignore este correo: no se hará la inscripción.',
   registered_subject: 'Inscripción confirmada: {meeting}',
   registered: 'Su inscripción en esta reunión está confirmada.',
   reminder_subject: 'Empieza pronto: {meeting}',

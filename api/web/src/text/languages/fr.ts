@@ -3605,7 +3605,8 @@ export const mail: MailTexts = {
   confirmation_subject: 'Confirmez votre inscription : {meeting}',
   confirmation: 'Quelqu’un a saisi votre adresse e-mail pour s’inscrire à cette réunion.',
   confirmation_link: 'Confirmer l’inscription',
-  confirmation_unwanted: 'Le lien est valable deux jours. Si ce n’était pas vous, ignorez cet e-mail : aucune inscription ne sera faite.',
+  confirmation_unwanted:
+    'Le lien est valable deux jours. Si ce n’était pas vous, ignorez cet e-mail : aucune inscription ne sera faite.',
   registered_subject: 'Inscription confirmée : {meeting}',
   registered: 'Votre inscription à cette réunion est confirmée.',
   reminder_subject: 'Rappel\u00a0: {meeting}',

@@ -3389,7 +3389,8 @@ export const mail: MailTexts = {
   confirmation_subject: '登録を確認してください: {meeting}',
   confirmation: 'この会議への登録に、あなたのメールアドレスが入力されました。',
   confirmation_link: '登録を確認',
-  confirmation_unwanted: 'リンクの有効期間は 2 日間です。お心当たりがない場合は、このメールを無視してください。登録は行われません。',
+  confirmation_unwanted:
+    'リンクの有効期間は 2 日間です。お心当たりがない場合は、このメールを無視してください。登録は行われません。',
   registered_subject: '登録が完了しました: {meeting}',
   registered: 'この会議への登録が完了しました。',
   reminder_subject: '【まもなく開始】{meeting}',

@@ -3536,7 +3536,8 @@ export const mail: MailTexts = {
   confirmation_subject: 'Confirme sua inscrição: {meeting}',
   confirmation: 'Alguém informou seu endereço de e-mail para se inscrever nesta reunião.',
   confirmation_link: 'Confirmar inscrição',
-  confirmation_unwanted: 'O link é válido por dois dias. Se não foi você, ignore este e-mail: a inscrição não será feita.',
+  confirmation_unwanted:
+    'O link é válido por dois dias. Se não foi você, ignore este e-mail: a inscrição não será feita.',
   registered_subject: 'Inscrição confirmada: {meeting}',
   registered: 'Sua inscrição nesta reunião está confirmada.',
   reminder_subject: 'Em breve: {meeting}',
