@@ -36,6 +36,10 @@ async function hearMessages({ request }) {
 
 /** In browse mode, H alone would go to a heading. */
 async function useChords({ ada }) {
+  for (const [key, words] of [['ctrl+e', 'Your camera is off.'], ['ctrl+d', "You're muted"], ['ctrl+d', "You're unmuted"]]) {
+    await orca.press(key);
+    await orca.says(words);
+  }
   await orca.press('ctrl+shift+1');
   await orca.says('Your hand is raised.');
   await byId(ada, 'hand-badge').waitFor();
@@ -126,6 +130,7 @@ async function hearHost({ request }) {
   await orca.says('The host muted you.');
   await request('POST', 'recordings/start', {});
   assert.equal((await orca.says('Do you agree to be recorded?')).match(/Do you agree/gu).length, 1);
+  await orca.moveTo('Meeting controls', 'F6');
 }
 
 async function leave() {
