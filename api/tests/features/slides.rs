@@ -156,7 +156,10 @@ async fn a_turn_reaches_those_present_and_those_who_come_later() {
     deck.turn(&mut host, 2).await;
     let current = json!({"page": 2, "width": 1600, "height": 900, "text": "Page 2"});
     let slides = json!({"pages": 2, "ready": 2, "current": current, "presenter": me["participant"]});
-    let has_page = |frame: &Value| frame["whiteboards"][0]["slides"] == slides;
+    let has_page = |frame: &Value| {
+        let mut sent = frame["whiteboards"][0]["slides"].clone();
+        sent.as_object_mut().and_then(|fields| fields.remove("key")).is_some() && sent == slides
+    };
     ada.until("the second page", has_page).await;
     let (mut late, _) = open.joined(&meeting, "late").await;
     late.until("the second page", has_page).await;
