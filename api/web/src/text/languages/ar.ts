@@ -136,7 +136,12 @@ export const call: CallTexts = {
       `في انتظار ${owner === null ? 'المضيف' : isolate(owner)} لفتح الغرفة. أبقِ هذه الصفحة مفتوحة. عند فتح الغرفة، يمكنك التحقق من الكاميرا والميكروفون ثم الانضمام.`,
     ownerSignIn: 'هل هذه غرفتك؟ سجّل الدخول',
   },
-  profile: { name: 'اسمك', namePlaceholder: 'يظهر لجميع من في الاجتماع', guest: 'ضيف' },
+  profile: {
+    name: 'اسمك',
+    namePlaceholder: 'يظهر لجميع من في الاجتماع',
+    guest: 'ضيف',
+    hiddenNamePlaceholder: 'يظهر للمضيفين ومع مشاركاتك',
+  },
   returning: {
     title: 'هل سبق لك الانضمام إلى هذا الاجتماع؟',
     hint: 'انضم شخص إلى هذا الاجتماع من هذا المتصفح. إذا كنت أنت، فتابع بالهوية نفسها للاحتفاظ بدورك وتصويتاتك ورسائلك وتسجيلاتك.',
@@ -522,6 +527,7 @@ export const call: CallTexts = {
     savingChat: 'جارٍ حفظ الدردشة…',
     saveAs: { text: 'حفظ الدردشة كنص', csv: 'حفظ الدردشة كجدول بيانات (CSV)', json: 'حفظ الدردشة بتنسيق JSON' },
     fileName: (format) => `الدردشة.${format}`,
+    emptyForReaders: 'لا توجد رسائل بعد.',
   },
   people: {
     title: 'المشاركون',
@@ -543,6 +549,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `إلغاء حظر ${isolate(name)}`,
     someone: 'شخص ما',
     roles: { host: 'مضيف', co_host: 'مضيف مشارك', presenter: 'مقدّم عرض' },
+    more: 'عرض المزيد',
   },
   menu: {
     of: (name) => `خيارات ${isolate(name)}`,
@@ -565,6 +572,12 @@ export const call: CallTexts = {
     blockQuestion: (name) => `هل تريد إزالة ${isolate(name)} مع الحظر؟`,
     blockedStay: 'لن يتمكن هذا الشخص من الانضمام مجددًا حتى يلغي أحد المضيفين حظره.',
     guestsReturn: 'يمكن لمن ليس لديهم حساب الانضمام مجددًا باسم آخر. اقفل الاجتماع أو استخدم غرفة الانتظار لمنعهم.',
+    floor: {
+      give: (name) => `السماح لـ ${isolate(name)} بالتحدث`,
+      takeFrom: (name) => `سحب إذن التحدث من ${isolate(name)}`,
+      take: 'سحب إذن التحدث',
+      has: 'لديه إذن بالتحدث',
+    },
   },
   permissions: {
     names: {
@@ -787,6 +800,11 @@ export const call: CallTexts = {
     dismissed: 'مستبعَد',
     restore: 'استعادة',
     download: 'تنزيل الأسئلة',
+    pending: 'في انتظار المراجعة',
+    approve: 'موافقة',
+    reviewed: 'يراجع المضيف كل سؤال قبل أن يراه الآخرون.',
+    turnOnReview: 'مراجعة الأسئلة أولًا',
+    turnOffReview: 'عرض الأسئلة دون مراجعة',
   },
   files: {
     attach: 'إرفاق ملفات',
@@ -863,7 +881,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: 'الرسم على الشاشة',
-      tools: { freedraw: 'قلم', arrow: 'سهم', rectangle: 'مستطيل', text: 'نص', eraser: 'ممحاة' },
+      tools: {
+        freedraw: 'قلم',
+        arrow: 'سهم',
+        rectangle: 'مستطيل',
+        text: 'نص',
+        eraser: 'ممحاة',
+        highlighter: 'قلم تمييز',
+      },
       colours: { red: 'أحمر', yellow: 'أصفر', green: 'أخضر', blue: 'أزرق', black: 'أسود' },
       undo: 'تراجع',
       done: 'تم',
@@ -1074,6 +1099,7 @@ export const call: CallTexts = {
     permit: 'السماح بكتابة الترجمة النصية',
     forbid: 'منع كتابة الترجمة النصية',
     jump: (at) => `التشغيل من ${isolate(at)}`,
+    realTime: 'نص في الوقت الفعلي',
   },
   streams: {
     title: 'البث المباشر',
@@ -1315,6 +1341,8 @@ export const call: CallTexts = {
     shutting_down: 'تجري إعادة تشغيل الخادم. أعد المحاولة بعد قليل.',
     too_slow: 'اتصالك بطيء جدًا. أعد المحاولة، أو استخدم شبكة أخرى.',
     POLICY_DENIED: 'لا تسمح سياسة مؤسستك بذلك.',
+    REGISTRATION_CLOSED: 'التسجيل مغلق.',
+    REGISTRATION_REQUIRED: 'يتطلب هذا الاجتماع التسجيل. أعد تحميل الصفحة للتسجيل.',
   },
   callErrors: {
     ACCESS_DENIED: 'لا يمكنك فعل ذلك في هذا الاجتماع.',
@@ -1323,6 +1351,12 @@ export const call: CallTexts = {
   removedBecause: (reason) => `أزالك المضيف من الاجتماع: ${isolate(reason)}`,
   unknownError: 'حدث خطأ. أعد المحاولة.',
   withDetails: (message, details) => `${isolate(message)} (التفاصيل الفنية: ${isolate(details)})`,
+  limits: {
+    date: (max) => `الحد لكل موعد هو ${number(max)}. احذف عنصرًا أو اختر موعدًا آخر.`,
+    series: (max) => `الحد لكل سلسلة هو ${number(max)}. احذف العناصر القديمة أو أنشئ سلسلة جديدة.`,
+    full: (max) => `اكتمل عدد المقاعد (${number(max)}). اطلب دعوة من المضيف.`,
+    other: (max) => `تم بلوغ الحد (${number(max)}). أزل عنصرًا أولًا.`,
+  },
 };
 
 export const portal: PortalTexts = {
@@ -1466,6 +1500,7 @@ export const portal: PortalTexts = {
       'policy.': 'السياسات',
       'user.': 'المستخدمون',
       stage: 'منصة الندوة',
+      'registration.': 'طلبات التسجيل',
     },
     actions: {
       'meeting.create': 'إنشاء اجتماع',
@@ -1598,6 +1633,10 @@ export const portal: PortalTexts = {
       'stage.invite': 'دعوة أحد الحضور إلى المنصة',
       'stage.join': 'الصعود إلى المنصة',
       'stage.leave': 'إنهاء دعوة إلى المنصة أو ظهور عليها',
+      'breakout_rooms.plan': 'إعداد مجموعات لموعد',
+      'meeting.go_live': 'إنهاء كواليس ندوة',
+      'registration.approve': 'الموافقة على طلبات تسجيل',
+      'registration.decline': 'رفض طلبات تسجيل',
     },
     title: 'سجل التدقيق',
   },
@@ -2123,6 +2162,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${isolate(when)}: ${isolate(reason)} ${node === null ? 'لم تتم إعادة الاتصال.' : `تمت إعادة الاتصال بالعقدة ${String(node)}.`}`,
+    day: 'التاريخ',
   },
   recap: {
     title: 'الملخص',
@@ -2198,6 +2238,11 @@ export const portal: PortalTexts = {
         stranger: 'الملخص متاح لمضيفي الاجتماع والمدعوين إليه وحاضريه. اطلب من أحد المضيفين دعوتك.',
       },
       noRecordings: 'لا توجد تسجيلات يمكنك تشغيلها',
+    },
+    preparation: (time) => `${isolate(time)} (إعداد)`,
+    slidesTab: {
+      all: 'الشرائح',
+      some: 'الشرائح والسبورات',
     },
   },
   reset: {
@@ -2455,6 +2500,8 @@ export const portal: PortalTexts = {
       nobody: 'لم تتم دعوة أحد بعد. شارك الرابط، أو عدّل الاجتماع لدعوة أشخاص.',
       showAll: (count) => `عرض الكل (${number(count)})`,
       addressesHint: 'اكتب عناوين البريد الإلكتروني أو الصقها.',
+      panellist: 'متحدث',
+      isPanellist: (name) => `متحدث: ${isolate(name)}`,
     },
     access: {
       title: 'الوصول',
@@ -2542,6 +2589,7 @@ export const portal: PortalTexts = {
       confirmCancel: 'إلغاء الموعد',
       keep: 'الإبقاء عليه',
       done: { moved: 'تم نقل الموعد.', cancelled: 'تم إلغاء الموعد.', restored: 'تمت استعادة الموعد.' },
+      prepare: 'إعداد',
     },
     cancel: {
       meeting: 'إلغاء الاجتماع',
@@ -2603,6 +2651,30 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'غير متاح مع التشفير التام بين الأطراف.',
       summary: (kind, limit) => `${isolate(kind)} · ${counted(limit, PERSON)} كحد أقصى`,
+    },
+    inGroups: {
+      draw: 'الرسم في الغرف الفرعية',
+      share_screen: 'العرض في الغرف الفرعية',
+    },
+    webinar: {
+      title: 'ندوة عبر الإنترنت',
+      backstage: 'البدء في الكواليس',
+      review_questions: 'مراجعة الأسئلة أولًا',
+      presenters_answer: 'يمكن للمتحدثين الإجابة عن الأسئلة',
+      registration: 'التسجيل للحضور',
+      modes: {
+        off: 'غير مطلوب',
+        automatic: 'مطلوب',
+        approval: 'مطلوب، مع الموافقة',
+      },
+      hints: {
+        backstage: 'يستعد المضيفون والمتحدثون على انفراد، وينتظر الحضور حتى تبدأ البث.',
+        review_questions: 'يرى الحضور السؤال بعد موافقة المضيف عليه.',
+        presenters_answer: 'كتابةً أو مباشرةً.',
+        registration: 'يتلقى المسجلون بالبريد رابطًا شخصيًا وموعدًا في التقويم وتذكيرًا.',
+      },
+      needsMail: 'التسجيل غير متاح لأن هذا الخادم لا يرسل بريدًا إلكترونيًا.',
+      needsGuests: 'يتطلب التسجيل اجتماعًا يسمح بالضيوف وليست له كلمة مرور.',
     },
   },
   signIn: {
@@ -2728,6 +2800,7 @@ export const portal: PortalTexts = {
       last: 'هذا آخر مسؤول لديه حساب. عيّن مسؤولًا آخر أولًا.',
       save: 'حفظ',
       done: (name) => `تم تغيير دور ${isolate(name)}.`,
+      hint: 'تُحدَّد صلاحيات كل دور في «السياسات». يملك المسؤولون كل الصلاحيات.',
     },
     reset: {
       action: 'إنشاء رابط لإعادة تعيين كلمة المرور',
@@ -2788,6 +2861,13 @@ export const portal: PortalTexts = {
         'افعل ذلك فقط إذا كانا الشخص نفسه، مثلًا بعد الانتقال إلى تسجيل الدخول الموحّد. يتولى المستخدم الذي سيستمر الاجتماعات والأدوار فيها. بعد ذلك يشمل تصدير أحدهما أو محوه كليهما. لا يمكن التراجع عن ذلك.',
       confirm: 'ربط المستخدمَين',
       done: 'تم ربط المستخدمَين.',
+    },
+    calls: {
+      action: 'المكالمات',
+      title: (name) => `مكالمات ${isolate(name)}`,
+      meeting: 'الاجتماع',
+      time: 'الوقت',
+      none: 'لا توجد مكالمات',
     },
   },
   webhooks: {
@@ -2892,6 +2972,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} من ${number(100)}`,
     moreVisits: (count) => `${number(count)} أخرى`,
     title: 'الحضور',
+    search: 'البحث بالاسم أو العنوان',
+    series: {
+      title: 'كل المواعيد',
+      heading: (dates) => `الحضور في كل المواعيد (${number(dates)})`,
+      hint: 'دقائق كل موعد. تعني الخلية الفارغة أن حضور الشخص لم يكن متوقعًا.',
+      attended: 'حضور',
+      absent: 'غياب',
+      order: 'الترتيب حسب',
+      orders: {
+        name: 'الاسم',
+        absent: 'الأكثر غيابًا',
+        attended: 'الأكثر حضورًا',
+      },
+    },
   },
   livekit: {
     title: 'مفاتيح LiveKit',
@@ -3126,6 +3220,8 @@ export const portal: PortalTexts = {
       submit: 'متابعة',
       invalid: 'هذا ليس الرابط الشخصي الوارد في الدعوة. انسخ الرابط كاملًا من الرسالة.',
     },
+    onDate: 'في تاريخ محدد',
+    lastDay: 'اليوم الأخير',
   },
   allStreams: {
     title: 'البث المباشر',
@@ -3140,6 +3236,66 @@ export const portal: PortalTexts = {
     revokeLink: 'إبطال الرابط',
     revokeEffect: 'يتوقف رابط المشاهدة عن العمل، وتستمر الوجهات الأخرى في تلقي البث.',
   },
+  preparation: {
+    title: (date) => `إعداد الموعد: ${isolate(date)}`,
+    summary: (decks, polls, groups) =>
+      `العروض: ${number(decks)} · الاستطلاعات: ${number(polls)} · المجموعات: ${number(groups)}`,
+    polls: 'الاستطلاعات',
+    pollsHint: 'تبقى المسودات خاصة إلى أن تبدأها في المكالمة.',
+    addPoll: 'إضافة استطلاع',
+    edit: 'تعديل',
+    delete: 'حذف',
+    about: (action, name) => `${isolate(action)}: ${isolate(name)}`,
+    groups: 'المجموعات',
+    groupsHint: 'تجد هذه المجموعات أثناء المكالمة في «الغرف الفرعية».',
+    count: 'عدد المجموعات',
+    group: (position) => `المجموعة ${number(position)}`,
+    noGroup: 'بلا مجموعة',
+    groupOf: (name) => `مجموعة ${isolate(name)}`,
+    shuffle: 'توزيع عشوائي',
+    save: 'حفظ المجموعات',
+    saved: 'تم حفظ المجموعات.',
+  },
+  registrations: {
+    name: 'اسمك',
+    email: 'عنوان بريدك الإلكتروني',
+    privacy: 'يرى المضيفون اسمك وعنوانك، ولا يراهما الحضور الآخرون.',
+    needsApproval: 'يوافق المضيف على كل طلب تسجيل.',
+    register: 'تسجيل',
+    again: 'هل سجّلت من قبل؟ استخدم الرابط الوارد في بريدك، أو سجّل مجددًا لاستعادته.',
+    sent: 'تحقق من بريدك الإلكتروني',
+    sentHint: (address) => `أرسلنا رابطًا إلى ${isolate(address)}. افتحه لإكمال التسجيل.`,
+    otherAddress: 'استخدام عنوان آخر',
+    confirmTitle: 'أكّد تسجيلك',
+    confirm: 'تأكيد التسجيل',
+    expired: 'انتهت صلاحية هذا الرابط. سجّل مجددًا للحصول على رابط جديد.',
+    results: {
+      approved: 'تم تسجيلك',
+      pending: 'في انتظار الموافقة',
+      declined: 'رُفض طلب تسجيلك',
+    },
+    resultHints: {
+      approved: 'سيصلك رابطك الشخصي وموعد التقويم بالبريد الإلكتروني.',
+      pending: 'سيصلك رابطك الشخصي بالبريد بعد موافقة المضيف على تسجيلك.',
+      declined: 'اسأل المضيف إذا كنت تعتقد أن هذا خطأ.',
+    },
+    open: 'الانتقال إلى الاجتماع',
+    title: 'طلبات التسجيل',
+    totals: (approved, pending, came) =>
+      `المسجلون: ${number(approved)} · قيد الانتظار: ${number(pending)} · الحاضرون: ${number(came)}`,
+    none: 'لم يسجّل أحد بعد. يفتح رابط الاجتماع صفحة التسجيل.',
+    search: 'البحث بالاسم أو العنوان',
+    statuses: {
+      approved: 'مقبول',
+      pending: 'قيد الانتظار',
+      declined: 'مرفوض',
+    },
+    came: 'حضر',
+    approve: 'موافقة',
+    approveAll: 'الموافقة على الكل',
+    decline: 'رفض',
+    about: (action, name) => `${isolate(action)}: ${isolate(name)}`,
+  },
 };
 
 export const live: LiveTexts = {
@@ -3151,6 +3307,7 @@ export const live: LiveTexts = {
       how: 'توزيع المشاركين',
       hows: { random: 'توزيع عشوائي', manual: 'توزيع يدوي', choose: 'السماح للمشاركين باختيار الغرفة' },
       create: 'إنشاء الغرف',
+      usePrepared: (count, day) => `استخدام المجموعات المعدّة ليوم ${isolate(day)} (${number(count)})`,
     },
     manage: {
       rename: (room) => `اسم ${isolate(room)}`,
@@ -3165,6 +3322,8 @@ export const live: LiveTexts = {
       distribute: 'توزيع عشوائي',
       shuffle: 'إعادة توزيع الجميع',
       download: 'تنزيل سجل الحضور',
+      result: 'عرض النتيجة',
+      resultOf: (room) => `عرض النتيجة للجميع: ${isolate(room)}`,
     },
     control: {
       time: 'الحد الزمني',
@@ -3183,6 +3342,8 @@ export const live: LiveTexts = {
       participants_choose: 'يمكن للمشاركين اختيار غرفهم',
       participants_may_return: 'يمكن للمشاركين العودة إلى الغرفة الرئيسية',
       assign_latecomers: 'توزيع من ينضمون لاحقًا تلقائيًا',
+      draw: 'يمكن للأشخاص الرسم في غرفتهم',
+      share_screen: 'يمكن للأشخاص العرض في غرفتهم',
     },
   },
   pollPanel: {
@@ -3238,6 +3399,7 @@ export const live: LiveTexts = {
       incomplete: 'أدخل سؤالًا وخيارين مختلفين على الأقل.',
       noAnswer: 'حدّد الإجابة الصحيحة.',
     },
+    voted: 'تم تسجيل صوتك.',
   },
   consent: {
     question: 'يُبث هذا الاجتماع مباشرةً. هل تريد الظهور في البث؟',
@@ -3325,6 +3487,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `رُفضت دعوة ${isolate(name)} إلى المنصة أو سُحبت.`,
     stage: 'على المنصة',
     attendees: (count) => `الحضور (${number(count)})`,
+    backstage: {
+      notice: 'أنت في الكواليس. لا يراك الحضور ولا يسمعونك، ولا يُسجَّل شيء.',
+      goLive: 'بدء البث',
+      isLive: 'أنت على الهواء',
+      liveHint: 'يراك الحضور ويسمعونك الآن.',
+    },
   },
   platformRoom: {
     welcome: 'رسالة الترحيب',
@@ -3369,6 +3537,43 @@ export const live: LiveTexts = {
       tooMany: (pages, limit) => `عدد صفحات ملف PDF هذا ${number(pages)}، والحد الأقصى ${number(limit)}. قسّمه.`,
       noRenderer: 'يتعذّر على هذا المتصفح تجهيز الشرائح. تحقّق من اتصالك بالإنترنت، أو حدّث المتصفح، أو شارك شاشتك.',
     },
+    pointer: 'مؤشر ليزر',
+    fitWidth: 'ملاءمة العرض',
+    thumbnails: 'الصور المصغّرة',
+    isLast: 'هذه هي الشريحة الأخيرة.',
+    enlarge: 'عرض الشرائح',
+    pdf: {
+      action: 'تنزيل PDF',
+      actionOfHosts: 'تنزيل PDF أو توزيعه',
+      title: (name) => `${isolate(name)} بصيغة PDF`,
+      allPages: 'يتضمن ملف PDF كل الشرائح، حتى التي لم تُعرض.',
+      shownPages: 'يتضمن ملف PDF الشرائح التي عُرضت عليك.',
+      withDrawings: 'تضمين الرسومات',
+      download: 'تنزيل',
+      handOut: 'التوزيع في الدردشة',
+      handOutHint: 'بعد الاجتماع، تجد ملفات الدردشة في الملخص.',
+      failed: 'تعذّر إنشاء ملف PDF. تحقق من اتصالك بالإنترنت وحاول مجددًا.',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `بدأت مشاركة شاشة ${isolate(name)}.`,
+    notSharing: (name) => `توقفت مشاركة شاشة ${isolate(name)}.`,
+    resumed: 'استؤنف الاجتماع.',
+    reconnected: 'تمت إعادة الاتصال.',
+    pollOpened: (question) => `استطلاع جديد: ${isolate(question)}`,
+    pollClosed: (question) => `أُغلق الاستطلاع: ${isolate(question)}`,
+    pollResults: (question) => `نتائج الاستطلاع متاحة: ${isolate(question)}`,
+    answered: (question, answer) => `الإجابة عن سؤالك «${isolate(question)}»: ${isolate(answer)}`,
+  },
+  realTime: {
+    hint: 'يرى الجميع نصك أثناء كتابته، ويُسجَّل مثل الكلام.',
+    empty: 'يظهر هنا ما يكتبه الأشخاص بدلًا من التحدث.',
+    field: 'اكتب بدلًا من التحدث',
+    finish: 'إنهاء السطر',
+    close: 'إخفاء النص في الوقت الفعلي',
+    mayNotType: 'يمكنك الكتابة عندما يُسمح لك بإلغاء الكتم.',
+    notSent: 'لم يتم إنهاء سطرك.',
+    typed: (name, words) => `نص من ${isolate(name)}: ${isolate(words)}`,
   },
 };
 

@@ -93,7 +93,12 @@ export const call: CallTexts = {
       `Bitte warten Sie, bis ${owner ?? 'der Host'} den Raum öffnet, und lassen Sie diese Seite geöffnet. Danach können Sie Kamera und Mikrofon prüfen und teilnehmen.`,
     ownerSignIn: 'Ihr Raum? Anmelden',
   },
-  profile: { name: 'Ihr Name', namePlaceholder: 'Für alle im Meeting sichtbar', guest: 'Gast' },
+  profile: {
+    name: 'Ihr Name',
+    namePlaceholder: 'Für alle im Meeting sichtbar',
+    guest: 'Gast',
+    hiddenNamePlaceholder: 'Sichtbar für Hosts und bei Ihren Beiträgen',
+  },
   returning: {
     title: 'Schon einmal teilgenommen?',
     hint: 'Jemand hat über diesen Browser an diesem Meeting teilgenommen. Wenn Sie das waren, fahren Sie als dieselbe Person fort. So behalten Sie Ihre Rolle, Stimmen, Nachrichten und Aufzeichnungen.',
@@ -514,6 +519,7 @@ export const call: CallTexts = {
       json: 'Chat als JSON speichern',
     },
     fileName: (format) => `chat.${format}`,
+    emptyForReaders: 'Noch keine Nachrichten.',
   },
   people: {
     title: 'Personen',
@@ -535,6 +541,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `Blockierung aufheben: ${name}`,
     someone: 'Jemand',
     roles: { host: 'Host', co_host: 'Co-Host', presenter: 'Referent' },
+    more: 'Mehr anzeigen',
   },
   menu: {
     of: (name) => `Optionen für ${name}`,
@@ -562,6 +569,12 @@ export const call: CallTexts = {
     blockedStay: 'Die Person kann erst wieder teilnehmen, wenn ein Host die Blockierung aufhebt.',
     guestsReturn:
       'Personen ohne Konto können unter anderem Namen erneut teilnehmen. Sperren Sie das Meeting oder nutzen Sie den Warteraum, um das zu verhindern.',
+    floor: {
+      give: (name) => `${name} das Wort erteilen`,
+      takeFrom: (name) => `${name} das Wort entziehen`,
+      take: 'Das Wort entziehen',
+      has: 'Hat das Wort',
+    },
   },
   permissions: {
     names: {
@@ -792,6 +805,11 @@ export const call: CallTexts = {
     dismissed: 'Verworfen',
     restore: 'Wiederherstellen',
     download: 'Fragen herunterladen',
+    pending: 'Wartet auf Freigabe',
+    approve: 'Freigeben',
+    reviewed: 'Ein Host prüft jede Frage, bevor andere sie sehen.',
+    turnOnReview: 'Fragen zuerst prüfen',
+    turnOffReview: 'Fragen ohne Prüfung zeigen',
   },
   files: {
     attach: 'Dateien anhängen',
@@ -873,7 +891,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: 'Auf dem Bildschirm zeichnen',
-      tools: { freedraw: 'Stift', arrow: 'Pfeil', rectangle: 'Rechteck', text: 'Text', eraser: 'Radierer' },
+      tools: {
+        freedraw: 'Stift',
+        arrow: 'Pfeil',
+        rectangle: 'Rechteck',
+        text: 'Text',
+        eraser: 'Radierer',
+        highlighter: 'Textmarker',
+      },
       colours: { red: 'Rot', yellow: 'Gelb', green: 'Grün', blue: 'Blau', black: 'Schwarz' },
       undo: 'Rückgängig',
       done: 'Fertig',
@@ -1104,6 +1129,7 @@ export const call: CallTexts = {
     permit: 'Untertiteleingabe erlauben',
     forbid: 'Untertiteleingabe nicht erlauben',
     jump: (at) => `Ab ${at} abspielen`,
+    realTime: 'Echtzeittext',
   },
   streams: {
     title: 'Livestream',
@@ -1370,6 +1396,8 @@ export const call: CallTexts = {
     shutting_down: 'Der Server wird neu gestartet. Versuchen Sie es gleich noch einmal.',
     too_slow: 'Ihre Verbindung ist zu langsam. Versuchen Sie es erneut oder nutzen Sie ein anderes Netzwerk.',
     POLICY_DENIED: 'Die Richtlinie Ihrer Organisation erlaubt das nicht.',
+    REGISTRATION_CLOSED: 'Die Anmeldung ist geschlossen.',
+    REGISTRATION_REQUIRED: 'Dieses Meeting erfordert eine Anmeldung. Laden Sie dazu die Seite neu.',
   },
   callErrors: {
     ACCESS_DENIED: 'Das dürfen Sie in diesem Meeting nicht.',
@@ -1378,6 +1406,12 @@ export const call: CallTexts = {
   removedBecause: (reason) => `Der Host hat Sie aus dem Meeting entfernt: ${reason}`,
   unknownError: 'Etwas ist schiefgelaufen. Versuchen Sie es erneut.',
   withDetails: (message, details) => `${message} (Technische Details: ${details})`,
+  limits: {
+    date: (max) => `Das Limit pro Termin ist ${number(max)}. Löschen Sie etwas, oder wählen Sie einen anderen Termin.`,
+    series: (max) => `Das Limit pro Serie ist ${number(max)}. Löschen Sie Altes, oder beginnen Sie eine neue Serie.`,
+    full: (max) => `Alle ${number(max)} Plätze sind vergeben. Bitten Sie den Host um eine Einladung.`,
+    other: (max) => `Das Limit von ${number(max)} ist erreicht. Entfernen Sie zuerst einen Eintrag.`,
+  },
 };
 
 export const portal: PortalTexts = {
@@ -1528,6 +1562,7 @@ export const portal: PortalTexts = {
       'policy.': 'Richtlinien',
       'user.': 'Benutzer',
       stage: 'Webinar-Bühne',
+      'registration.': 'Anmeldungen zu Meetings',
     },
     actions: {
       'meeting.create': 'Meeting erstellt',
@@ -1660,6 +1695,10 @@ export const portal: PortalTexts = {
       'stage.invite': 'Teilnehmer auf die Bühne eingeladen',
       'stage.join': 'Bühne betreten',
       'stage.leave': 'Einladung oder Auftritt auf der Bühne beendet',
+      'breakout_rooms.plan': 'Gruppen für einen Termin vorbereitet',
+      'meeting.go_live': 'Backstage eines Webinars beendet',
+      'registration.approve': 'Anmeldungen bestätigt',
+      'registration.decline': 'Anmeldungen abgelehnt',
     },
     title: 'Audit-Protokoll',
   },
@@ -2210,6 +2249,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${when}: ${reason} ${node === null ? 'Die Person hat sich nicht neu verbunden.' : `Die Person wurde mit Knoten ${String(node)} neu verbunden.`}`,
+    day: 'Datum',
   },
   recap: {
     title: 'Zusammenfassung',
@@ -2289,6 +2329,11 @@ export const portal: PortalTexts = {
           'Sie ist für Hosts, Eingeladene und Teilnehmer des Meetings bestimmt. Bitten Sie einen Host um eine Einladung.',
       },
       noRecordings: 'Es gibt keine Aufzeichnungen, die Sie abspielen können',
+    },
+    preparation: (time) => `${time} (Vorbereitung)`,
+    slidesTab: {
+      all: 'Folien',
+      some: 'Folien und Whiteboards',
     },
   },
   reset: {
@@ -2579,6 +2624,8 @@ export const portal: PortalTexts = {
         'Noch ist niemand eingeladen. Teilen Sie den Link oder bearbeiten Sie das Meeting, um Personen einzuladen.',
       showAll: (count) => `Alle ${number(count)} anzeigen`,
       addressesHint: 'Geben oder fügen Sie E-Mail-Adressen ein.',
+      panellist: 'Podium',
+      isPanellist: (name) => `Podium: ${name}`,
     },
     access: {
       title: 'Zugang',
@@ -2671,6 +2718,7 @@ export const portal: PortalTexts = {
       confirmCancel: 'Termin absagen',
       keep: 'Beibehalten',
       done: { moved: 'Termin verschoben.', cancelled: 'Termin abgesagt.', restored: 'Termin wiederhergestellt.' },
+      prepare: 'Vorbereiten',
     },
     cancel: {
       meeting: 'Meeting absagen',
@@ -2734,6 +2782,31 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'Mit Ende-zu-Ende-Verschlüsselung nicht verfügbar.',
       summary: (kind, limit) => `${kind} · bis zu ${people(limit)}`,
+    },
+    inGroups: {
+      draw: 'In Gruppenräumen zeichnen',
+      share_screen: 'In Gruppenräumen präsentieren',
+    },
+    webinar: {
+      title: 'Webinar',
+      backstage: 'Backstage beginnen',
+      review_questions: 'Fragen zuerst prüfen',
+      presenters_answer: 'Das Podium kann Fragen beantworten',
+      registration: 'Anmeldung zum Meeting',
+      modes: {
+        off: 'Nicht nötig',
+        automatic: 'Erforderlich',
+        approval: 'Erforderlich, mit Bestätigung',
+      },
+      hints: {
+        backstage: 'Hosts und Podium bereiten sich unter sich vor. Die Teilnehmenden warten, bis Sie live gehen.',
+        review_questions: 'Teilnehmende sehen eine Frage, sobald ein Host sie freigegeben hat.',
+        presenters_answer: 'Schriftlich oder live.',
+        registration:
+          'Wer sich anmeldet, erhält per E-Mail einen persönlichen Link, einen Kalendereintrag und eine Erinnerung.',
+      },
+      needsMail: 'Eine Anmeldung ist nicht möglich, weil dieser Server keine E-Mails sendet.',
+      needsGuests: 'Eine Anmeldung setzt ein Meeting voraus, das Gäste zulässt und kein Passwort hat.',
     },
   },
   signIn: {
@@ -2864,6 +2937,7 @@ export const portal: PortalTexts = {
       last: 'Dies ist der letzte Administrator mit einem Konto. Machen Sie zuerst eine andere Person zum Administrator.',
       save: 'Speichern',
       done: (name) => `Die Rolle von ${name} wurde geändert.`,
+      hint: 'Was jede Rolle darf, legen Sie unter „Richtlinien“ fest. Administratoren dürfen alles.',
     },
     reset: {
       action: 'Link zum Zurücksetzen des Passworts erstellen',
@@ -2925,6 +2999,13 @@ export const portal: PortalTexts = {
         'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Export und Löschung gelten dann für beide. Das lässt sich nicht rückgängig machen.',
       confirm: 'Benutzer verknüpfen',
       done: 'Die Benutzer wurden verknüpft.',
+    },
+    calls: {
+      action: 'Anrufe',
+      title: (name) => `Anrufe von ${name}`,
+      meeting: 'Meeting',
+      time: 'Zeit',
+      none: 'Keine Anrufe',
     },
   },
   webhooks: {
@@ -3033,6 +3114,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} von 100`,
     moreVisits: (count) => `${number(count)} weitere`,
     title: 'Anwesenheit',
+    search: 'Nach Name oder Adresse suchen',
+    series: {
+      title: 'Alle Termine',
+      heading: (dates) => `Anwesenheit an allen Terminen (${number(dates)})`,
+      hint: 'Die Minuten jedes Termins. Eine leere Zelle bedeutet, dass die Person nicht erwartet wurde.',
+      attended: 'Anwesend',
+      absent: 'Abwesend',
+      order: 'Sortieren nach',
+      orders: {
+        name: 'Name',
+        absent: 'Meiste Abwesenheiten',
+        attended: 'Meiste Teilnahmen',
+      },
+    },
   },
   livekit: {
     title: 'LiveKit-Schlüssel',
@@ -3278,6 +3373,8 @@ export const portal: PortalTexts = {
       invalid:
         'Das ist nicht der persönliche Link aus einer Einladung. Kopieren Sie den vollständigen Link aus der E-Mail.',
     },
+    onDate: 'An einem Datum',
+    lastDay: 'Letzter Tag',
   },
   allStreams: {
     title: 'Livestreams',
@@ -3292,6 +3389,68 @@ export const portal: PortalTexts = {
     revokeLink: 'Link widerrufen',
     revokeEffect: 'Der Zuschauerlink funktioniert nicht mehr. Andere Ziele erhalten den Livestream weiterhin.',
   },
+  preparation: {
+    title: (date) => `Termin vorbereiten: ${date}`,
+    summary: (decks, polls, groups) =>
+      `Foliensätze: ${number(decks)} · Umfragen: ${number(polls)} · Gruppen: ${number(groups)}`,
+    polls: 'Umfragen',
+    pollsHint: 'Entwürfe bleiben privat, bis Sie sie im Anruf starten.',
+    addPoll: 'Umfrage hinzufügen',
+    edit: 'Bearbeiten',
+    delete: 'Löschen',
+    about: (action, name) => `${action}: ${name}`,
+    groups: 'Gruppen',
+    groupsHint: 'Im Anruf finden Sie diese Gruppen unter „Gruppenräume“.',
+    count: 'Anzahl der Gruppen',
+    group: (position) => `Gruppe ${number(position)}`,
+    noGroup: 'Keine Gruppe',
+    groupOf: (name) => `Gruppe von ${name}`,
+    shuffle: 'Zufällig zuteilen',
+    save: 'Gruppen speichern',
+    saved: 'Die Gruppen sind gespeichert.',
+  },
+  registrations: {
+    name: 'Ihr Name',
+    email: 'Ihre E-Mail-Adresse',
+    privacy: 'Die Hosts sehen Ihren Namen und Ihre Adresse, andere Teilnehmende nicht.',
+    needsApproval: 'Ein Host bestätigt jede Anmeldung.',
+    register: 'Zum Meeting anmelden',
+    again:
+      'Schon angemeldet? Nutzen Sie den Link in Ihrer E-Mail, oder melden Sie sich erneut an, um ihn wieder zu erhalten.',
+    sent: 'Sehen Sie in Ihr Postfach',
+    sentHint: (address) =>
+      `Wir haben einen Link an ${address} gesendet. Öffnen Sie ihn, um die Anmeldung abzuschließen.`,
+    otherAddress: 'Andere Adresse verwenden',
+    confirmTitle: 'Bestätigen Sie Ihre Anmeldung',
+    confirm: 'Anmeldung bestätigen',
+    expired: 'Dieser Link ist abgelaufen. Melden Sie sich erneut an, um einen neuen zu erhalten.',
+    results: {
+      approved: 'Sie sind angemeldet',
+      pending: 'Wartet auf Bestätigung',
+      declined: 'Ihre Anmeldung wurde abgelehnt',
+    },
+    resultHints: {
+      approved: 'Ihr persönlicher Link und ein Kalendereintrag sind per E-Mail unterwegs.',
+      pending: 'Sie erhalten Ihren persönlichen Link per E-Mail, sobald ein Host Ihre Anmeldung bestätigt hat.',
+      declined: 'Fragen Sie den Host, wenn Sie das für einen Irrtum halten.',
+    },
+    open: 'Zum Meeting',
+    title: 'Anmeldungen',
+    totals: (approved, pending, came) =>
+      `Angemeldet: ${number(approved)} · Wartend: ${number(pending)} · Teilgenommen: ${number(came)}`,
+    none: 'Noch niemand hat sich angemeldet. Der Meeting-Link öffnet die Anmeldeseite.',
+    search: 'Nach Name oder Adresse suchen',
+    statuses: {
+      approved: 'Angemeldet',
+      pending: 'Wartet',
+      declined: 'Abgelehnt',
+    },
+    came: 'Teilgenommen',
+    approve: 'Bestätigen',
+    approveAll: 'Alle bestätigen',
+    decline: 'Ablehnen',
+    about: (action, name) => `${action}: ${name}`,
+  },
 };
 
 export const live: LiveTexts = {
@@ -3303,6 +3462,7 @@ export const live: LiveTexts = {
       how: 'Teilnehmer zuweisen',
       hows: { random: 'Zufällig zuweisen', manual: 'Manuell zuweisen', choose: 'Teilnehmer wählen ihren Raum selbst' },
       create: 'Räume erstellen',
+      usePrepared: (count, day) => `Für ${day} vorbereitete Gruppen verwenden (${number(count)})`,
     },
     manage: {
       rename: (room) => `Name von „${room}“`,
@@ -3318,6 +3478,8 @@ export const live: LiveTexts = {
       distribute: 'Zufällig zuweisen',
       shuffle: 'Alle neu mischen',
       download: 'Anwesenheit herunterladen',
+      result: 'Ergebnis zeigen',
+      resultOf: (room) => `Ergebnis zeigen, für alle: ${room}`,
     },
     control: {
       time: 'Zeitlimit',
@@ -3336,6 +3498,8 @@ export const live: LiveTexts = {
       participants_choose: 'Teilnehmer dürfen ihren Raum wählen',
       participants_may_return: 'Teilnehmer dürfen in den Hauptraum zurückkehren',
       assign_latecomers: 'Nachzügler automatisch zuweisen',
+      draw: 'Personen können in ihrem Raum zeichnen',
+      share_screen: 'Personen können in ihrem Raum präsentieren',
     },
   },
   pollPanel: {
@@ -3387,6 +3551,7 @@ export const live: LiveTexts = {
       incomplete: 'Geben Sie eine Frage und mindestens zwei verschiedene Optionen ein.',
       noAnswer: 'Markieren Sie die richtige Antwort.',
     },
+    voted: 'Ihre Stimme wurde gezählt.',
   },
   consent: {
     question: 'Dieses Meeting wird live übertragen. Möchten Sie im Stream erscheinen?',
@@ -3476,6 +3641,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `Die Einladung auf die Bühne an ${name} wurde abgelehnt oder zurückgezogen.`,
     stage: 'Auf der Bühne',
     attendees: (count) => `Teilnehmer (${number(count)})`,
+    backstage: {
+      notice: 'Sie sind backstage. Die Teilnehmenden sehen und hören Sie nicht, und nichts wird aufgezeichnet.',
+      goLive: 'Live gehen',
+      isLive: 'Sie sind live',
+      liveHint: 'Die Teilnehmenden sehen und hören Sie jetzt.',
+    },
   },
   platformRoom: {
     welcome: 'Begrüßung',
@@ -3525,6 +3696,43 @@ export const live: LiveTexts = {
       noRenderer:
         'Dieser Browser kann keine Folien vorbereiten. Prüfen Sie Ihre Internetverbindung, aktualisieren Sie den Browser oder teilen Sie Ihren Bildschirm.',
     },
+    pointer: 'Laserpointer',
+    fitWidth: 'An Breite anpassen',
+    thumbnails: 'Miniaturansichten',
+    isLast: 'Das ist die letzte Folie.',
+    enlarge: 'Folien anzeigen',
+    pdf: {
+      action: 'PDF herunterladen',
+      actionOfHosts: 'PDF herunterladen oder verteilen',
+      title: (name) => `${name} als PDF`,
+      allPages: 'Das PDF enthält alle Folien, auch die nicht gezeigten.',
+      shownPages: 'Das PDF enthält die Folien, die Ihnen gezeigt wurden.',
+      withDrawings: 'Mit Zeichnungen',
+      download: 'Herunterladen',
+      handOut: 'Im Chat verteilen',
+      handOutHint: 'Nach dem Meeting stehen Dateien aus dem Chat in der Zusammenfassung.',
+      failed: 'Das PDF konnte nicht erstellt werden. Prüfen Sie Ihre Internetverbindung, und versuchen Sie es erneut.',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name} teilt den Bildschirm.`,
+    notSharing: (name) => `${name} teilt den Bildschirm nicht mehr.`,
+    resumed: 'Das Meeting geht weiter.',
+    reconnected: 'Sie sind wieder verbunden.',
+    pollOpened: (question) => `Neue Umfrage: ${question}`,
+    pollClosed: (question) => `Umfrage beendet: ${question}`,
+    pollResults: (question) => `Die Ergebnisse der Umfrage liegen vor: ${question}`,
+    answered: (question, answer) => `Antwort auf Ihre Frage „${question}“: ${answer}`,
+  },
+  realTime: {
+    hint: 'Alle sehen Ihren Text, während Sie tippen. Er wird wie Gesprochenes aufgezeichnet.',
+    empty: 'Hier erscheint, was jemand tippt, statt zu sprechen.',
+    field: 'Tippen statt sprechen',
+    finish: 'Zeile abschließen',
+    close: 'Echtzeittext ausblenden',
+    mayNotType: 'Sie können tippen, sobald Sie Ihr Mikrofon einschalten dürfen.',
+    notSent: 'Ihre Zeile wurde nicht abgeschlossen.',
+    typed: (name, words) => `${name} hat getippt: ${words}`,
   },
 };
 

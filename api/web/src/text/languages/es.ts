@@ -84,7 +84,12 @@ export const call: CallTexts = {
       `Esperando a que ${owner ?? 'el anfitrión'} abra la sala. No cierre esta página. Cuando se abra la sala, podrá probar la cámara y el micrófono antes de unirse.`,
     ownerSignIn: '¿Es su sala? Inicie sesión',
   },
-  profile: { name: 'Su nombre', namePlaceholder: 'Lo verán todos en la reunión', guest: 'Visitante' },
+  profile: {
+    name: 'Su nombre',
+    namePlaceholder: 'Lo verán todos en la reunión',
+    guest: 'Visitante',
+    hiddenNamePlaceholder: 'Visible para los anfitriones y en sus mensajes',
+  },
   returning: {
     title: '¿Ya estuvo en esta reunión?',
     hint: 'Alguien se unió a esta reunión desde este navegador. Si fue usted, continúe como la misma persona para conservar su rol, sus votos, sus mensajes y sus grabaciones.',
@@ -497,6 +502,7 @@ export const call: CallTexts = {
       json: 'Guardar chat como JSON',
     },
     fileName: (format) => `chat.${format}`,
+    emptyForReaders: 'Aún no hay mensajes.',
   },
   people: {
     title: 'Personas',
@@ -518,6 +524,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `Desbloquear a ${name}`,
     someone: 'Alguien',
     roles: { host: 'Anfitrión', co_host: 'Coanfitrión', presenter: 'Presentador' },
+    more: 'Mostrar más',
   },
   menu: {
     of: (name) => `Opciones para ${name}`,
@@ -545,6 +552,12 @@ export const call: CallTexts = {
     blockedStay: 'No podrá volver a unirse hasta que un anfitrión quite el bloqueo.',
     guestsReturn:
       'Las personas sin cuenta pueden volver con otro nombre. Para evitarlo, bloquee la reunión o use la sala de espera.',
+    floor: {
+      give: (name) => `Dar la palabra a ${name}`,
+      takeFrom: (name) => `Retirar la palabra a ${name}`,
+      take: 'Retirar la palabra',
+      has: 'Tiene la palabra',
+    },
   },
   permissions: {
     names: {
@@ -777,6 +790,11 @@ export const call: CallTexts = {
     dismissed: 'Descartada',
     restore: 'Restaurar',
     download: 'Descargar preguntas',
+    pending: 'Pendiente de revisión',
+    approve: 'Aprobar',
+    reviewed: 'Un anfitrión revisa cada pregunta antes de que la vean los demás.',
+    turnOnReview: 'Revisar antes las preguntas',
+    turnOffReview: 'Mostrar las preguntas sin revisión',
   },
   files: {
     attach: 'Adjuntar archivos',
@@ -859,7 +877,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: 'Dibujar en la pantalla',
-      tools: { freedraw: 'Lápiz', arrow: 'Flecha', rectangle: 'Rectángulo', text: 'Texto', eraser: 'Borrador' },
+      tools: {
+        freedraw: 'Lápiz',
+        arrow: 'Flecha',
+        rectangle: 'Rectángulo',
+        text: 'Texto',
+        eraser: 'Borrador',
+        highlighter: 'Resaltador',
+      },
       colours: { red: 'Rojo', yellow: 'Amarillo', green: 'Verde', blue: 'Azul', black: 'Negro' },
       undo: 'Deshacer',
       done: 'Listo',
@@ -1083,6 +1108,7 @@ export const call: CallTexts = {
     permit: 'Permitir escribir subtítulos',
     forbid: 'No permitir escribir subtítulos',
     jump: (at) => `Reproducir desde ${at}`,
+    realTime: 'Texto en tiempo real',
   },
   streams: {
     title: 'Transmisión en directo',
@@ -1339,6 +1365,8 @@ export const call: CallTexts = {
     shutting_down: 'El servidor se está reiniciando. Vuelva a intentarlo en un momento.',
     too_slow: 'Su conexión es demasiado lenta. Vuelva a intentarlo o use otra red.',
     POLICY_DENIED: 'La política de su organización no lo permite.',
+    REGISTRATION_CLOSED: 'La inscripción está cerrada.',
+    REGISTRATION_REQUIRED: 'Esta reunión requiere inscripción. Vuelva a cargar la página para inscribirse.',
   },
   callErrors: {
     ACCESS_DENIED: 'No puede hacer esto en esta reunión.',
@@ -1347,6 +1375,12 @@ export const call: CallTexts = {
   removedBecause: (reason) => `El anfitrión le expulsó de la reunión: ${reason}`,
   unknownError: 'Se produjo un error. Vuelva a intentarlo.',
   withDetails: (message, details) => `${message} (Detalles técnicos: ${details})`,
+  limits: {
+    date: (max) => `El límite por fecha es ${number(max)}. Elimine algo o elija otra fecha.`,
+    series: (max) => `El límite por serie es ${number(max)}. Elimine lo antiguo o cree otra serie.`,
+    full: (max) => `Las ${number(max)} plazas están ocupadas. Pida una invitación al anfitrión.`,
+    other: (max) => `Se ha alcanzado el límite de ${number(max)}. Quite un elemento primero.`,
+  },
 };
 
 const tenths = (value: number): string => number(Math.round(value * 10) / 10);
@@ -1525,6 +1559,7 @@ export const portal: PortalTexts = {
       'policy.': 'Políticas',
       'user.': 'Usuarios',
       stage: 'Escenario del seminario web',
+      'registration.': 'Inscripciones',
     },
     actions: {
       'meeting.create': 'Creó una reunión',
@@ -1657,6 +1692,10 @@ export const portal: PortalTexts = {
       'stage.invite': 'Invitó a un asistente al escenario',
       'stage.join': 'Subió al escenario',
       'stage.leave': 'Finalizó una invitación o una intervención en el escenario',
+      'breakout_rooms.plan': 'Preparó grupos para una fecha',
+      'meeting.go_live': 'Terminó la preparación privada de un seminario web',
+      'registration.approve': 'Aprobó inscripciones',
+      'registration.decline': 'Rechazó inscripciones',
     },
     title: 'Auditoría',
   },
@@ -2205,6 +2244,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${when}: ${reason} ${node === null ? 'No se reconectó.' : `Se reconectó al nodo ${String(node)}.`}`,
+    day: 'Fecha',
   },
   recap: {
     title: 'Resumen',
@@ -2282,6 +2322,11 @@ export const portal: PortalTexts = {
         stranger: 'Es para los anfitriones, invitados y asistentes de la reunión. Pida una invitación a un anfitrión.',
       },
       noRecordings: 'No hay grabaciones que pueda reproducir',
+    },
+    preparation: (time) => `${time} (preparación)`,
+    slidesTab: {
+      all: 'Diapositivas',
+      some: 'Diapositivas y pizarras',
     },
   },
   reset: {
@@ -2572,6 +2617,8 @@ export const portal: PortalTexts = {
       nobody: 'Aún no hay invitados. Comparta el enlace o edite la reunión para invitar a otras personas.',
       showAll: (count) => `Mostrar todos (${number(count)})`,
       addressesHint: 'Escriba o pegue direcciones de correo.',
+      panellist: 'Panelista',
+      isPanellist: (name) => `Panelista: ${name}`,
     },
     access: {
       title: 'Acceso',
@@ -2663,6 +2710,7 @@ export const portal: PortalTexts = {
       confirmCancel: 'Cancelar sesión',
       keep: 'Mantener',
       done: { moved: 'Sesión reprogramada.', cancelled: 'Sesión cancelada.', restored: 'Sesión restaurada.' },
+      prepare: 'Preparar',
     },
     cancel: {
       meeting: 'Cancelar reunión',
@@ -2725,6 +2773,32 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'No disponible con el cifrado de extremo a extremo.',
       summary: (kind, limit) => `${kind} · hasta ${people(limit)}`,
+    },
+    inGroups: {
+      draw: 'Dibujar en las salas para grupos',
+      share_screen: 'Presentar en las salas para grupos',
+    },
+    webinar: {
+      title: 'Seminario web',
+      backstage: 'Empezar entre bastidores',
+      review_questions: 'Revisar antes las preguntas',
+      presenters_answer: 'Los panelistas pueden responder preguntas',
+      registration: 'Inscripción',
+      modes: {
+        off: 'No es necesaria',
+        automatic: 'Obligatoria',
+        approval: 'Obligatoria, con aprobación',
+      },
+      hints: {
+        backstage:
+          'Los anfitriones y panelistas se preparan en privado. Los asistentes esperan hasta que usted empiece a emitir.',
+        review_questions: 'Los asistentes ven una pregunta cuando un anfitrión la aprueba.',
+        presenters_answer: 'Por escrito o en directo.',
+        registration:
+          'Quienes se inscriben reciben por correo un enlace personal, una entrada de calendario y un recordatorio.',
+      },
+      needsMail: 'La inscripción no está disponible porque este servidor no envía correo.',
+      needsGuests: 'La inscripción requiere una reunión que admita invitados y no tenga contraseña.',
     },
   },
   signIn: {
@@ -2854,6 +2928,7 @@ export const portal: PortalTexts = {
       last: 'Es el último administrador con cuenta. Asigne antes ese rol a otra persona.',
       save: 'Guardar',
       done: (name) => `Se cambió el rol de ${name}.`,
+      hint: 'Lo que puede hacer cada rol se define en «Políticas». Los administradores pueden hacerlo todo.',
     },
     reset: {
       action: 'Crear enlace para restablecer contraseña',
@@ -2915,6 +2990,13 @@ export const portal: PortalTexts = {
         'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. Exportar o borrar a uno abarca entonces a ambos. No se puede deshacer.',
       confirm: 'Vincular usuarios',
       done: 'Se vincularon los usuarios.',
+    },
+    calls: {
+      action: 'Llamadas',
+      title: (name) => `Llamadas de ${name}`,
+      meeting: 'Reunión',
+      time: 'Fecha y hora',
+      none: 'No hay llamadas',
     },
   },
   webhooks: {
@@ -3021,6 +3103,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} de 100`,
     moreVisits: (count) => `${number(count)} más`,
     title: 'Asistencia',
+    search: 'Buscar por nombre o dirección',
+    series: {
+      title: 'Todas las fechas',
+      heading: (dates) => `Asistencia en todas las fechas (${number(dates)})`,
+      hint: 'Los minutos de cada fecha. Una celda vacía indica que no se esperaba a esa persona.',
+      attended: 'Asistió',
+      absent: 'Ausente',
+      order: 'Ordenar por',
+      orders: {
+        name: 'Nombre',
+        absent: 'Más ausencias',
+        attended: 'Más asistencias',
+      },
+    },
   },
   livekit: {
     title: 'Claves de LiveKit',
@@ -3272,6 +3368,8 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este no es el enlace personal de una invitación. Copie el enlace completo del correo.',
     },
+    onDate: 'En una fecha',
+    lastDay: 'Último día',
   },
   allStreams: {
     title: 'Transmisiones',
@@ -3285,6 +3383,66 @@ export const portal: PortalTexts = {
     stopEffect: 'La transmisión se detiene para todos los espectadores y destinos. La reunión continúa.',
     revokeLink: 'Revocar el enlace',
     revokeEffect: 'El enlace para ver deja de funcionar. Los demás destinos siguen recibiendo la transmisión.',
+  },
+  preparation: {
+    title: (date) => `Preparar: ${date}`,
+    summary: (decks, polls, groups) =>
+      `Presentaciones: ${number(decks)} · Encuestas: ${number(polls)} · Grupos: ${number(groups)}`,
+    polls: 'Encuestas',
+    pollsHint: 'Los borradores son privados hasta que los inicie en la llamada.',
+    addPoll: 'Añadir una encuesta',
+    edit: 'Editar',
+    delete: 'Eliminar',
+    about: (action, name) => `${action}: ${name}`,
+    groups: 'Grupos',
+    groupsHint: 'En la llamada, encontrará estos grupos en «Salas para grupos».',
+    count: 'Número de grupos',
+    group: (position) => `Grupo ${number(position)}`,
+    noGroup: 'Sin grupo',
+    groupOf: (name) => `Grupo de ${name}`,
+    shuffle: 'Asignar al azar',
+    save: 'Guardar grupos',
+    saved: 'Se han guardado los grupos.',
+  },
+  registrations: {
+    name: 'Su nombre',
+    email: 'Su dirección de correo',
+    privacy: 'Los anfitriones ven su nombre y su dirección. Los demás asistentes, no.',
+    needsApproval: 'Un anfitrión aprueba cada inscripción.',
+    register: 'Inscribirse',
+    again: '¿Ya se ha inscrito? Use el enlace de su correo o vuelva a inscribirse para recuperarlo.',
+    sent: 'Revise su correo',
+    sentHint: (address) => `Hemos enviado un enlace a ${address}. Ábralo para completar la inscripción.`,
+    otherAddress: 'Usar otra dirección',
+    confirmTitle: 'Confirme su inscripción',
+    confirm: 'Confirmar inscripción',
+    expired: 'Este enlace ha caducado. Vuelva a inscribirse para recibir otro.',
+    results: {
+      approved: 'Inscripción confirmada',
+      pending: 'Pendiente de aprobación',
+      declined: 'Se ha rechazado su inscripción',
+    },
+    resultHints: {
+      approved: 'Recibirá por correo su enlace personal y una entrada de calendario.',
+      pending: 'Recibirá su enlace personal por correo cuando un anfitrión apruebe su inscripción.',
+      declined: 'Consulte al anfitrión si cree que es un error.',
+    },
+    open: 'Ir a la reunión',
+    title: 'Inscripciones',
+    totals: (approved, pending, came) =>
+      `Inscritos: ${number(approved)} · En espera: ${number(pending)} · Asistieron: ${number(came)}`,
+    none: 'Aún no se ha inscrito nadie. El enlace de la reunión abre la página de inscripción.',
+    search: 'Buscar por nombre o dirección',
+    statuses: {
+      approved: 'Aprobada',
+      pending: 'En espera',
+      declined: 'Rechazada',
+    },
+    came: 'Asistió',
+    approve: 'Aprobar',
+    approveAll: 'Aprobar todas',
+    decline: 'Rechazar',
+    about: (action, name) => `${action}: ${name}`,
   },
 };
 
@@ -3301,6 +3459,7 @@ export const live: LiveTexts = {
         choose: 'Dejar que los participantes elijan sala',
       },
       create: 'Crear salas',
+      usePrepared: (count, day) => `Usar los grupos preparados para el ${day} (${number(count)})`,
     },
     manage: {
       rename: (room) => `Nombre de ${room}`,
@@ -3315,6 +3474,8 @@ export const live: LiveTexts = {
       distribute: 'Asignar al azar',
       shuffle: 'Redistribuir a todos',
       download: 'Descargar asistencia',
+      result: 'Mostrar resultado',
+      resultOf: (room) => `Mostrar resultado de ${room} a todos`,
     },
     control: {
       time: 'Límite de tiempo',
@@ -3333,6 +3494,8 @@ export const live: LiveTexts = {
       participants_choose: 'Los participantes pueden elegir sala',
       participants_may_return: 'Los participantes pueden volver a la sala principal',
       assign_latecomers: 'Asignar automáticamente a quienes lleguen después',
+      draw: 'Se puede dibujar en la sala',
+      share_screen: 'Se puede presentar en la sala',
     },
   },
   pollPanel: {
@@ -3388,6 +3551,7 @@ export const live: LiveTexts = {
       incomplete: 'Escriba una pregunta y al menos dos opciones distintas.',
       noAnswer: 'Marque la respuesta correcta.',
     },
+    voted: 'Se ha registrado su voto.',
   },
   consent: {
     question: 'Esta reunión se transmite en directo. ¿Quiere aparecer en la transmisión?',
@@ -3475,6 +3639,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `La invitación al escenario para ${name} se rechazó o se retiró.`,
     stage: 'En el escenario',
     attendees: (count) => `Asistentes (${number(count)})`,
+    backstage: {
+      notice: 'Está entre bastidores. Los asistentes no le ven ni le oyen, y no se graba nada.',
+      goLive: 'Empezar a emitir',
+      isLive: 'Está en directo',
+      liveHint: 'Ahora los asistentes le ven y le oyen.',
+    },
   },
   platformRoom: {
     welcome: 'Mensaje de bienvenida',
@@ -3520,6 +3690,43 @@ export const live: LiveTexts = {
       noRenderer:
         'Este navegador no puede preparar diapositivas. Revise su conexión a internet, actualice el navegador o comparta su pantalla.',
     },
+    pointer: 'Puntero láser',
+    fitWidth: 'Ajustar al ancho',
+    thumbnails: 'Miniaturas',
+    isLast: 'Esta es la última diapositiva.',
+    enlarge: 'Mostrar diapositivas',
+    pdf: {
+      action: 'Descargar PDF',
+      actionOfHosts: 'Descargar o repartir PDF',
+      title: (name) => `${name} en PDF`,
+      allPages: 'El PDF incluye todas las diapositivas, también las que no se han mostrado.',
+      shownPages: 'El PDF incluye las diapositivas que se le han mostrado.',
+      withDrawings: 'Incluir dibujos',
+      download: 'Descargar',
+      handOut: 'Repartir en el chat',
+      handOutHint: 'Después de la reunión, los archivos del chat están en el resumen.',
+      failed: 'No se ha podido crear el PDF. Compruebe su conexión a internet y vuelva a intentarlo.',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name} está compartiendo su pantalla.`,
+    notSharing: (name) => `${name} ha dejado de compartir su pantalla.`,
+    resumed: 'La reunión continúa.',
+    reconnected: 'Se ha restablecido la conexión.',
+    pollOpened: (question) => `Nueva encuesta: ${question}`,
+    pollClosed: (question) => `Encuesta cerrada: ${question}`,
+    pollResults: (question) => `Ya hay resultados de la encuesta: ${question}`,
+    answered: (question, answer) => `Respuesta a su pregunta «${question}»: ${answer}`,
+  },
+  realTime: {
+    hint: 'Todos ven su texto mientras escribe. Se graba igual que la voz.',
+    empty: 'Aquí aparece lo que se escribe en lugar de hablar.',
+    field: 'Escriba en lugar de hablar',
+    finish: 'Terminar línea',
+    close: 'Ocultar el texto en tiempo real',
+    mayNotType: 'Podrá escribir cuando pueda activar el micrófono.',
+    notSent: 'No se ha terminado su línea.',
+    typed: (name, words) => `${name} ha escrito: ${words}`,
   },
 };
 

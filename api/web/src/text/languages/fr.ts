@@ -109,7 +109,12 @@ export const call: CallTexts = {
       `${owner ?? 'L’hôte'} n’a pas encore ouvert la salle. Restez sur cette page. Dès l’ouverture, vous pourrez vérifier votre caméra et votre micro, puis rejoindre la réunion.`,
     ownerSignIn: 'C’est votre salle\u202f? Connectez-vous',
   },
-  profile: { name: 'Votre nom', namePlaceholder: 'Visible par tous les participants', guest: 'Invité' },
+  profile: {
+    name: 'Votre nom',
+    namePlaceholder: 'Visible par tous les participants',
+    guest: 'Invité',
+    hiddenNamePlaceholder: 'Visible des hôtes et dans vos messages',
+  },
   returning: {
     title: 'Vous avez déjà rejoint cette réunion\u202f?',
     hint: 'Quelqu’un a rejoint cette réunion depuis ce navigateur. Si c’était vous, gardez la même identité pour conserver votre rôle, vos votes, vos messages et vos enregistrements.',
@@ -541,6 +546,7 @@ export const call: CallTexts = {
       json: 'Exporter le chat en JSON',
     },
     fileName: (format) => `chat.${format}`,
+    emptyForReaders: 'Aucun message pour l’instant.',
   },
   people: {
     title: 'Participants',
@@ -562,6 +568,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `Débloquer ${name}`,
     someone: 'Quelqu’un',
     roles: { host: 'Hôte', co_host: 'Co-hôte', presenter: 'Présentateur' },
+    more: 'Afficher plus',
   },
   menu: {
     of: (name) => `Options pour ${name}`,
@@ -589,6 +596,12 @@ export const call: CallTexts = {
     blockedStay: 'Cette personne ne pourra pas revenir tant qu’un hôte ne l’aura pas débloquée.',
     guestsReturn:
       'Les personnes sans compte peuvent revenir sous un autre nom. Pour l’éviter, verrouillez la réunion ou utilisez la salle d’attente.',
+    floor: {
+      give: (name) => `Donner la parole à ${name}`,
+      takeFrom: (name) => `Retirer la parole à ${name}`,
+      take: 'Retirer la parole',
+      has: 'A la parole',
+    },
   },
   permissions: {
     names: {
@@ -820,6 +833,11 @@ export const call: CallTexts = {
     dismissed: 'Écartée',
     restore: 'Rétablir',
     download: 'Télécharger les questions',
+    pending: 'En attente de validation',
+    approve: 'Valider',
+    reviewed: 'Un hôte valide chaque question avant sa publication.',
+    turnOnReview: 'Valider les questions',
+    turnOffReview: 'Ne plus valider les questions',
   },
   files: {
     attach: 'Joindre des fichiers',
@@ -901,7 +919,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: 'Dessiner sur l’écran',
-      tools: { freedraw: 'Stylo', arrow: 'Flèche', rectangle: 'Rectangle', text: 'Texte', eraser: 'Gomme' },
+      tools: {
+        freedraw: 'Stylo',
+        arrow: 'Flèche',
+        rectangle: 'Rectangle',
+        text: 'Texte',
+        eraser: 'Gomme',
+        highlighter: 'Surligneur',
+      },
       colours: { red: 'Rouge', yellow: 'Jaune', green: 'Vert', blue: 'Bleu', black: 'Noir' },
       undo: 'Annuler',
       done: 'Terminé',
@@ -1131,6 +1156,7 @@ export const call: CallTexts = {
     permit: 'Autoriser la saisie de sous-titres',
     forbid: 'Interdire la saisie de sous-titres',
     jump: (at) => `Lire à partir de ${at}`,
+    realTime: 'Texte en temps réel',
   },
   streams: {
     title: 'Diffusion en direct',
@@ -1391,6 +1417,8 @@ export const call: CallTexts = {
     shutting_down: 'Le serveur redémarre. Réessayez dans un instant.',
     too_slow: 'Votre connexion est trop lente. Réessayez ou utilisez un autre réseau.',
     POLICY_DENIED: 'Les règles de votre organisation ne le permettent pas.',
+    REGISTRATION_CLOSED: 'Les inscriptions sont closes.',
+    REGISTRATION_REQUIRED: 'Cette réunion demande une inscription. Rechargez la page pour vous inscrire.',
   },
   callErrors: {
     ACCESS_DENIED: 'Vous ne pouvez pas effectuer cette action dans cette réunion.',
@@ -1399,6 +1427,12 @@ export const call: CallTexts = {
   removedBecause: (reason) => `L’hôte a mis fin à votre participation à la réunion\u00a0: ${reason}`,
   unknownError: 'Une erreur s’est produite. Réessayez.',
   withDetails: (message, details) => `${message} (Détails techniques\u00a0: ${details})`,
+  limits: {
+    date: (max) => `La limite par date est de ${number(max)}. Supprimez un élément ou choisissez une autre date.`,
+    series: (max) => `La limite par série est de ${number(max)}. Supprimez un élément ou créez une autre série.`,
+    full: (max) => `Les ${number(max)} places sont prises. Demandez une invitation à l’hôte.`,
+    other: (max) => `La limite de ${number(max)} est atteinte. Supprimez d’abord un élément.`,
+  },
 };
 
 export const portal: PortalTexts = {
@@ -1549,6 +1583,7 @@ export const portal: PortalTexts = {
       'policy.': 'Règles',
       'user.': 'Utilisateurs',
       stage: 'Scène du webinaire',
+      'registration.': 'Inscriptions',
     },
     actions: {
       'meeting.create': 'A créé une réunion',
@@ -1681,6 +1716,10 @@ export const portal: PortalTexts = {
       'stage.invite': 'A invité un participant sur scène',
       'stage.join': 'A rejoint la scène',
       'stage.leave': 'A mis fin à une invitation ou à un passage sur scène',
+      'breakout_rooms.plan': 'A préparé des groupes pour une date',
+      'meeting.go_live': 'A mis fin aux coulisses d’un webinaire',
+      'registration.approve': 'A accepté des inscriptions',
+      'registration.decline': 'A refusé des inscriptions',
     },
     title: 'Journal d’audit',
   },
@@ -2232,6 +2271,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${when}\u00a0: ${reason} ${node === null ? 'Aucune reconnexion.' : `Reconnexion au nœud ${String(node)}.`}`,
+    day: 'Date',
   },
   recap: {
     title: 'Récapitulatif',
@@ -2310,6 +2350,11 @@ export const portal: PortalTexts = {
           'Il est réservé aux hôtes, aux personnes conviées et aux participants. Demandez à un hôte de vous inviter.',
       },
       noRecordings: 'Aucun enregistrement ne vous est accessible',
+    },
+    preparation: (time) => `${time} (préparation)`,
+    slidesTab: {
+      all: 'Diapositives',
+      some: 'Diapositives et tableaux blancs',
     },
   },
   reset: {
@@ -2605,6 +2650,8 @@ export const portal: PortalTexts = {
       nobody: 'Personne n’est encore convié. Partagez le lien ou modifiez la réunion pour inviter des personnes.',
       showAll: (count) => `Tout afficher (${number(count)})`,
       addressesHint: 'Saisissez ou collez des adresses e-mail.',
+      panellist: 'Intervenant',
+      isPanellist: (name) => `Intervenant\u00a0: ${name}`,
     },
     access: {
       title: 'Accès',
@@ -2700,6 +2747,7 @@ export const portal: PortalTexts = {
       confirmCancel: 'Annuler l’occurrence',
       keep: 'Conserver',
       done: { moved: 'Occurrence déplacée.', cancelled: 'Occurrence annulée.', restored: 'Occurrence rétablie.' },
+      prepare: 'Préparer',
     },
     cancel: {
       meeting: 'Annuler la réunion',
@@ -2762,6 +2810,32 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'Indisponible avec le chiffrement de bout en bout.',
       summary: (kind, limit) => `${kind} · jusqu’à ${people(limit)}`,
+    },
+    inGroups: {
+      draw: 'Dessiner dans les petits groupes',
+      share_screen: 'Présenter dans les petits groupes',
+    },
+    webinar: {
+      title: 'Webinaire',
+      backstage: 'Commencer en coulisses',
+      review_questions: 'Valider les questions',
+      presenters_answer: 'Les intervenants peuvent répondre aux questions',
+      registration: 'Inscription',
+      modes: {
+        off: 'Non requise',
+        automatic: 'Obligatoire',
+        approval: 'Obligatoire, avec validation',
+      },
+      hints: {
+        backstage:
+          'Les hôtes et les intervenants se préparent en privé. Les participants attendent le passage en direct.',
+        review_questions: 'Les participants voient une question dès qu’un hôte l’a validée.',
+        presenters_answer: 'Par écrit ou en direct.',
+        registration:
+          'Les personnes inscrites reçoivent par e-mail un lien personnel, une invitation d’agenda et un rappel.',
+      },
+      needsMail: 'L’inscription n’est pas disponible, car ce serveur n’envoie pas d’e-mails.',
+      needsGuests: 'L’inscription demande une réunion ouverte aux invités et sans mot de passe.',
     },
   },
   signIn: {
@@ -2893,6 +2967,7 @@ export const portal: PortalTexts = {
       last: 'C’est le dernier administrateur disposant d’un compte. Nommez d’abord un autre administrateur.',
       save: 'Enregistrer',
       done: (name) => `Le rôle ${de(name)} a été modifié.`,
+      hint: 'Les droits de chaque rôle se définissent dans «\u00a0Règles\u00a0». Les administrateurs ont tous les droits.',
     },
     reset: {
       action: 'Créer un lien de réinitialisation',
@@ -2955,6 +3030,13 @@ export const portal: PortalTexts = {
         'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. L’export ou l’effacement de l’un porte alors sur les deux. Cette action est irréversible.',
       confirm: 'Associer les utilisateurs',
       done: 'Les utilisateurs ont été associés.',
+    },
+    calls: {
+      action: 'Appels',
+      title: (name) => `Appels de ${name}`,
+      meeting: 'Réunion',
+      time: 'Date et heure',
+      none: 'Aucun appel',
     },
   },
   webhooks: {
@@ -3063,6 +3145,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} sur 100`,
     moreVisits: (count) => `${number(count)} de plus`,
     title: 'Présences',
+    search: 'Rechercher par nom ou adresse',
+    series: {
+      title: 'Toutes les dates',
+      heading: (dates) => `Présence à toutes les dates (${number(dates)})`,
+      hint: 'Les minutes de chaque date. Une case vide signifie que la personne n’était pas attendue.',
+      attended: 'Présences',
+      absent: 'Absence',
+      order: 'Trier par',
+      orders: {
+        name: 'Nom',
+        absent: 'Le plus d’absences',
+        attended: 'Le plus de présences',
+      },
+    },
   },
   livekit: {
     title: 'Clés LiveKit',
@@ -3315,6 +3411,8 @@ export const portal: PortalTexts = {
       submit: 'Continuer',
       invalid: 'Ce n’est pas le lien personnel d’une invitation. Copiez le lien complet depuis l’e-mail.',
     },
+    onDate: 'À une date précise',
+    lastDay: 'Dernier jour',
   },
   allStreams: {
     title: 'Diffusions en direct',
@@ -3329,6 +3427,66 @@ export const portal: PortalTexts = {
     revokeLink: 'Révoquer le lien',
     revokeEffect:
       'Le lien de visionnage cesse de fonctionner. Les autres destinations reçoivent toujours la diffusion.',
+  },
+  preparation: {
+    title: (date) => `Préparer\u00a0: ${date}`,
+    summary: (decks, polls, groups) =>
+      `Présentations\u00a0: ${number(decks)} · Sondages\u00a0: ${number(polls)} · Groupes\u00a0: ${number(groups)}`,
+    polls: 'Sondages',
+    pollsHint: 'Les brouillons restent privés jusqu’à ce que vous les lanciez pendant l’appel.',
+    addPoll: 'Ajouter un sondage',
+    edit: 'Modifier',
+    delete: 'Supprimer',
+    about: (action, name) => `${action}\u00a0: ${name}`,
+    groups: 'Groupes',
+    groupsHint: 'Pendant l’appel, ces groupes sont proposés dans «\u00a0Petits groupes\u00a0».',
+    count: 'Nombre de groupes',
+    group: (position) => `Groupe ${number(position)}`,
+    noGroup: 'Aucun groupe',
+    groupOf: (name) => `Groupe de ${name}`,
+    shuffle: 'Répartir au hasard',
+    save: 'Enregistrer les groupes',
+    saved: 'Les groupes sont enregistrés.',
+  },
+  registrations: {
+    name: 'Votre nom',
+    email: 'Votre adresse e-mail',
+    privacy: 'Les hôtes voient votre nom et votre adresse, pas les autres participants.',
+    needsApproval: 'Un hôte valide chaque inscription.',
+    register: 'S’inscrire',
+    again: 'Inscription déjà faite\u00a0? Utilisez le lien reçu par e-mail, ou réinscrivez-vous pour le retrouver.',
+    sent: 'Consultez vos e-mails',
+    sentHint: (address) => `Nous avons envoyé un lien à ${address}. Ouvrez-le pour terminer votre inscription.`,
+    otherAddress: 'Utiliser une autre adresse',
+    confirmTitle: 'Confirmez votre inscription',
+    confirm: 'Confirmer l’inscription',
+    expired: 'Ce lien a expiré. Réinscrivez-vous pour en recevoir un autre.',
+    results: {
+      approved: 'Inscription confirmée',
+      pending: 'En attente de validation',
+      declined: 'Votre inscription a été refusée',
+    },
+    resultHints: {
+      approved: 'Vous allez recevoir par e-mail votre lien personnel et une invitation d’agenda.',
+      pending: 'Vous recevrez votre lien personnel par e-mail dès qu’un hôte aura validé votre inscription.',
+      declined: 'Contactez l’hôte si vous pensez qu’il s’agit d’une erreur.',
+    },
+    open: 'Accéder à la réunion',
+    title: 'Inscriptions',
+    totals: (approved, pending, came) =>
+      `Inscrits\u00a0: ${number(approved)} · En attente\u00a0: ${number(pending)} · Présents\u00a0: ${number(came)}`,
+    none: 'Aucune inscription pour l’instant. Le lien de la réunion ouvre la page d’inscription.',
+    search: 'Rechercher par nom ou adresse',
+    statuses: {
+      approved: 'Validée',
+      pending: 'En attente',
+      declined: 'Refusée',
+    },
+    came: 'A participé',
+    approve: 'Valider',
+    approveAll: 'Tout valider',
+    decline: 'Refuser',
+    about: (action, name) => `${action}\u00a0: ${name}`,
   },
 };
 
@@ -3345,6 +3503,7 @@ export const live: LiveTexts = {
         choose: 'Laisser les participants choisir',
       },
       create: 'Créer les salles',
+      usePrepared: (count, day) => `Utiliser les groupes préparés pour le ${day} (${number(count)})`,
     },
     manage: {
       rename: (room) => `Nom de «\u00a0${room}\u00a0»`,
@@ -3360,6 +3519,8 @@ export const live: LiveTexts = {
       distribute: 'Répartir au hasard',
       shuffle: 'Mélanger les groupes',
       download: 'Télécharger les présences',
+      result: 'Afficher le résultat',
+      resultOf: (room) => `Afficher le résultat de «\u00a0${room}\u00a0» pour tout le monde`,
     },
     control: {
       time: 'Durée limite',
@@ -3378,6 +3539,8 @@ export const live: LiveTexts = {
       participants_choose: 'Les participants peuvent choisir leur salle',
       participants_may_return: 'Les participants peuvent revenir à la salle principale',
       assign_latecomers: 'Répartir automatiquement les nouveaux arrivants',
+      draw: 'Les participants peuvent dessiner dans leur groupe',
+      share_screen: 'Les participants peuvent présenter dans leur groupe',
     },
   },
   pollPanel: {
@@ -3433,6 +3596,7 @@ export const live: LiveTexts = {
       incomplete: 'Saisissez une question et au moins deux options différentes.',
       noAnswer: 'Indiquez la bonne réponse.',
     },
+    voted: 'Votre vote est enregistré.',
   },
   consent: {
     question: 'Cette réunion est diffusée en direct. Voulez-vous y apparaître\u00a0?',
@@ -3522,6 +3686,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `L’invitation sur scène envoyée à ${name} a été refusée ou retirée.`,
     stage: 'Sur scène',
     attendees: (count) => `Participants (${number(count)})`,
+    backstage: {
+      notice: 'Vous êtes en coulisses. Les participants ne vous voient ni ne vous entendent, et rien n’est enregistré.',
+      goLive: 'Passer en direct',
+      isLive: 'Vous êtes en direct',
+      liveHint: 'Les participants vous voient et vous entendent désormais.',
+    },
   },
   platformRoom: {
     welcome: 'Message de bienvenue',
@@ -3568,6 +3738,43 @@ export const live: LiveTexts = {
       noRenderer:
         'Ce navigateur ne peut pas préparer les diapositives. Vérifiez votre connexion Internet, mettez-le à jour ou partagez votre écran.',
     },
+    pointer: 'Pointeur laser',
+    fitWidth: 'Ajuster à la largeur',
+    thumbnails: 'Miniatures',
+    isLast: 'C’est la dernière diapositive.',
+    enlarge: 'Afficher les diapositives',
+    pdf: {
+      action: 'Télécharger le PDF',
+      actionOfHosts: 'Télécharger ou distribuer le PDF',
+      title: (name) => `${name} au format PDF`,
+      allPages: 'Le PDF contient toutes les diapositives, même celles qui n’ont pas été affichées.',
+      shownPages: 'Le PDF contient les diapositives qui vous ont été montrées.',
+      withDrawings: 'Inclure les dessins',
+      download: 'Télécharger',
+      handOut: 'Distribuer dans le chat',
+      handOutHint: 'Après la réunion, les fichiers du chat se trouvent dans le récapitulatif.',
+      failed: 'Impossible de créer le PDF. Vérifiez votre connexion Internet, puis réessayez.',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name} partage son écran.`,
+    notSharing: (name) => `${name} a arrêté de partager son écran.`,
+    resumed: 'La réunion reprend.',
+    reconnected: 'La connexion est rétablie.',
+    pollOpened: (question) => `Nouveau sondage\u00a0: ${question}`,
+    pollClosed: (question) => `Sondage clos\u00a0: ${question}`,
+    pollResults: (question) => `Les résultats du sondage sont disponibles\u00a0: ${question}`,
+    answered: (question, answer) => `Réponse à votre question «\u00a0${question}\u00a0»\u00a0: ${answer}`,
+  },
+  realTime: {
+    hint: 'Tout le monde voit votre texte pendant la saisie. Il est enregistré comme la parole.',
+    empty: 'Ce qui est écrit au lieu d’être dit s’affiche ici.',
+    field: 'Écrire au lieu de parler',
+    finish: 'Terminer la ligne',
+    close: 'Masquer le texte en temps réel',
+    mayNotType: 'Vous pourrez écrire quand vous pourrez activer votre micro.',
+    notSent: 'Votre ligne n’a pas été terminée.',
+    typed: (name, words) => `${name} a écrit\u00a0: ${words}`,
   },
 };
 

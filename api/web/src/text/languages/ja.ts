@@ -81,7 +81,12 @@ export const call: CallTexts = {
       `${owner === null ? 'ホスト' : `${owner}さん`}がルームを開くまで、このページを開いたままお待ちください。ルームが開いたら、カメラとマイクを確認してから参加できます。`,
     ownerSignIn: 'ご自身のルームの場合はログイン',
   },
-  profile: { name: '名前', namePlaceholder: '会議の参加者全員に表示されます', guest: 'ゲスト' },
+  profile: {
+    name: '名前',
+    namePlaceholder: '会議の参加者全員に表示されます',
+    guest: 'ゲスト',
+    hiddenNamePlaceholder: 'ホストと、あなたの投稿に表示されます',
+  },
   returning: {
     title: '以前この会議に参加しましたか？',
     hint: 'このブラウザからこの会議に参加した記録があります。ご本人の場合は、同じ参加者として続行すると、役割、投票、メッセージ、録画を引き継げます。',
@@ -468,6 +473,7 @@ export const call: CallTexts = {
     savingChat: 'チャットを保存しています…',
     saveAs: { text: 'チャットをテキストで保存', csv: 'チャットを表形式（CSV）で保存', json: 'チャットをJSONで保存' },
     fileName: (format) => `チャット.${format}`,
+    emptyForReaders: 'メッセージはまだありません。',
   },
   people: {
     title: '参加者',
@@ -489,6 +495,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `${name}さんのブロックを解除`,
     someone: '参加者',
     roles: { host: 'ホスト', co_host: '共同ホスト', presenter: '発表者' },
+    more: 'さらに表示',
   },
   menu: {
     of: (name) => `${name}さんのオプション`,
@@ -512,6 +519,12 @@ export const call: CallTexts = {
     blockedStay: 'ホストがブロックを解除するまで再参加できません。',
     guestsReturn:
       'アカウントのない人は別の名前で再参加できます。防ぐには、会議をロックするか待機室を使用してください。',
+    floor: {
+      give: (name) => `${name}の発言を許可`,
+      takeFrom: (name) => `${name}の発言許可を取り消す`,
+      take: '発言許可を取り消す',
+      has: '発言許可あり',
+    },
   },
   permissions: {
     names: {
@@ -734,6 +747,11 @@ export const call: CallTexts = {
     dismissed: '却下済み',
     restore: '元に戻す',
     download: '質問をダウンロード',
+    pending: '確認待ち',
+    approve: '承認',
+    reviewed: '質問は、ホストが確認してから他の人に表示されます。',
+    turnOnReview: '質問を事前に確認',
+    turnOffReview: '確認せずに質問を表示',
   },
   files: {
     attach: 'ファイルを添付',
@@ -812,7 +830,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: '画面に描画',
-      tools: { freedraw: 'ペン', arrow: '矢印', rectangle: '四角形', text: 'テキスト', eraser: '消しゴム' },
+      tools: {
+        freedraw: 'ペン',
+        arrow: '矢印',
+        rectangle: '四角形',
+        text: 'テキスト',
+        eraser: '消しゴム',
+        highlighter: '蛍光ペン',
+      },
       colours: { red: '赤', yellow: '黄', green: '緑', blue: '青', black: '黒' },
       undo: '元に戻す',
       done: '完了',
@@ -1036,6 +1061,7 @@ export const call: CallTexts = {
     permit: '字幕の入力を許可',
     forbid: '字幕の入力許可を取り消す',
     jump: (at) => `${at}から再生`,
+    realTime: 'リアルタイムテキスト',
   },
   streams: {
     title: 'ライブ配信',
@@ -1282,6 +1308,8 @@ export const call: CallTexts = {
     shutting_down: 'サーバーを再起動しています。少し待ってからもう一度お試しください。',
     too_slow: '通信速度が遅すぎます。もう一度試すか、別のネットワークをお使いください。',
     POLICY_DENIED: '組織のポリシーで許可されていません。',
+    REGISTRATION_CLOSED: '登録は締め切られました。',
+    REGISTRATION_REQUIRED: 'この会議には登録が必要です。ページを再読み込みして登録してください。',
   },
   callErrors: {
     ACCESS_DENIED: 'この会議ではこの操作はできません。',
@@ -1290,6 +1318,13 @@ export const call: CallTexts = {
   removedBecause: (reason) => `ホストがあなたを会議から退出させました。理由：${reason}`,
   unknownError: '問題が発生しました。もう一度お試しください。',
   withDetails: (message, details) => `${message}（技術情報：${details}）`,
+  limits: {
+    date: (max) => `1回の開催日あたりの上限は${number(max)}件です。どれかを削除するか、別の開催日を選んでください。`,
+    series: (max) =>
+      `定期会議1件あたりの上限は${number(max)}件です。古いものを削除するか、新しい定期会議を作成してください。`,
+    full: (max) => `定員の${number(max)}人に達しました。ホストに招待を依頼してください。`,
+    other: (max) => `上限の${number(max)}件に達しました。先にどれかを削除してください。`,
+  },
 };
 
 export const portal: PortalTexts = {
@@ -1433,6 +1468,7 @@ export const portal: PortalTexts = {
       'policy.': 'ポリシー',
       'user.': 'ユーザー',
       stage: 'ウェビナーのステージ',
+      'registration.': '参加登録',
     },
     actions: {
       'meeting.create': '会議を作成',
@@ -1565,6 +1601,10 @@ export const portal: PortalTexts = {
       'stage.invite': '一般参加者をステージに招待',
       'stage.join': 'ステージに登壇',
       'stage.leave': 'ステージへの招待または登壇を終了',
+      'breakout_rooms.plan': '開催日のグループを準備',
+      'meeting.go_live': 'ウェビナーのバックステージを終了',
+      'registration.approve': '登録を承認',
+      'registration.decline': '登録を却下',
     },
     title: '監査ログ',
   },
@@ -2094,6 +2134,7 @@ export const portal: PortalTexts = {
     },
     move: (at, reason, node) =>
       `${at}：${reason}${node === null ? '再接続はしませんでした。' : `ノード${String(node)}に再接続しました。`}`,
+    day: '日付',
   },
   recap: {
     title: 'まとめ',
@@ -2170,6 +2211,11 @@ export const portal: PortalTexts = {
         stranger: '閲覧できるのは、会議のホスト、招待された人、出席者だけです。ホストに招待を依頼してください。',
       },
       noRecordings: '再生できる録画はありません',
+    },
+    preparation: (time) => `${time}（準備）`,
+    slidesTab: {
+      all: 'スライド',
+      some: 'スライドとホワイトボード',
     },
   },
   reset: {
@@ -2433,6 +2479,8 @@ export const portal: PortalTexts = {
       nobody: 'まだ誰も招待されていません。リンクを共有するか、会議を編集して招待してください。',
       showAll: (count) => `${people(count)}全員を表示`,
       addressesHint: 'メールアドレスを入力するか貼り付けてください。',
+      panellist: 'パネリスト',
+      isPanellist: (name) => `パネリスト：${name}`,
     },
     access: {
       title: 'アクセス',
@@ -2524,6 +2572,7 @@ export const portal: PortalTexts = {
         cancelled: 'この回を中止しました。',
         restored: 'この回を元に戻しました。',
       },
+      prepare: '準備',
     },
     cancel: {
       meeting: '会議を中止',
@@ -2587,6 +2636,30 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'エンドツーエンド暗号化では利用できません。',
       summary: (kind, limit) => `${kind} · 最大${people(limit)}`,
+    },
+    inGroups: {
+      draw: 'ブレイクアウトルームで描画',
+      share_screen: 'ブレイクアウトルームで発表',
+    },
+    webinar: {
+      title: 'ウェビナー',
+      backstage: 'バックステージで開始',
+      review_questions: '質問を事前に確認',
+      presenters_answer: 'パネリストが質問に回答できる',
+      registration: '参加登録',
+      modes: {
+        off: '不要',
+        automatic: '必須',
+        approval: '必須（承認あり）',
+      },
+      hints: {
+        backstage: 'ホストとパネリストは非公開で準備できます。一般参加者は本番の開始まで待機します。',
+        review_questions: '質問は、ホストが承認すると一般参加者に表示されます。',
+        presenters_answer: '文章でも口頭でも回答できます。',
+        registration: '登録者には、専用リンク、カレンダーの予定、リマインダーがメールで届きます。',
+      },
+      needsMail: 'このサーバーはメールを送信しないため、参加登録は利用できません。',
+      needsGuests: '参加登録を使うには、ゲストを許可し、パスワードを設定しないでください。',
     },
   },
   signIn: {
@@ -2712,6 +2785,7 @@ export const portal: PortalTexts = {
       last: 'アカウントを持つ最後の管理者です。先に別の人を管理者にしてください。',
       save: '保存',
       done: (name) => `${name}さんの役割を変更しました。`,
+      hint: '各ロールの権限は「ポリシー」で設定します。管理者はすべての操作ができます。',
     },
     reset: {
       action: 'パスワード再設定リンクを作成',
@@ -2773,6 +2847,13 @@ export const portal: PortalTexts = {
         'シングルサインオンへの移行後など、両者が同一人物の場合にのみ実行してください。今後使用するユーザーが会議とその役割を引き継ぎます。以後、一方のエクスポートや消去は両方に及びます。この操作は元に戻せません。',
       confirm: '関連付ける',
       done: 'ユーザーを関連付けました。',
+    },
+    calls: {
+      action: '通話',
+      title: (name) => `${name}の通話`,
+      meeting: '会議',
+      time: '日時',
+      none: '通話はありません',
     },
   },
   webhooks: {
@@ -2879,6 +2960,20 @@ export const portal: PortalTexts = {
     score: (points) => `100点中${number(points)}点`,
     moreVisits: (count) => `他${number(count)}件`,
     title: '出席状況',
+    search: '名前またはアドレスで検索',
+    series: {
+      title: 'すべての開催日',
+      heading: (dates) => `全${number(dates)}回の出席状況`,
+      hint: '開催日ごとの出席時間（分）です。空欄は、その回の出席予定がなかったことを示します。',
+      attended: '出席',
+      absent: '欠席',
+      order: '並べ替え',
+      orders: {
+        name: '名前',
+        absent: '欠席の多い順',
+        attended: '出席の多い順',
+      },
+    },
   },
   livekit: {
     title: 'LiveKitキー',
@@ -3111,6 +3206,8 @@ export const portal: PortalTexts = {
       submit: '続行',
       invalid: '招待メールの専用リンクではありません。メールからリンク全体をコピーしてください。',
     },
+    onDate: '日付を指定',
+    lastDay: '最終日',
   },
   allStreams: {
     title: 'ライブ配信',
@@ -3125,6 +3222,66 @@ export const portal: PortalTexts = {
     revokeLink: 'リンクを無効化',
     revokeEffect: '視聴リンクは使えなくなります。他の配信先への配信は続きます。',
   },
+  preparation: {
+    title: (date) => `${date}の準備`,
+    summary: (decks, polls, groups) =>
+      `スライド${number(decks)}件・投票${number(polls)}件・グループ${number(groups)}件`,
+    polls: '投票',
+    pollsHint: '下書きは、通話中に開始するまで公開されません。',
+    addPoll: '投票を追加',
+    edit: '編集',
+    delete: '削除',
+    about: (action, name) => `${action}：${name}`,
+    groups: 'グループ',
+    groupsHint: '通話中に「ブレイクアウトルーム」からこのグループを使えます。',
+    count: 'グループ数',
+    group: (position) => `グループ${number(position)}`,
+    noGroup: 'グループなし',
+    groupOf: (name) => `${name}のグループ`,
+    shuffle: 'ランダムに割り当て',
+    save: 'グループを保存',
+    saved: 'グループを保存しました。',
+  },
+  registrations: {
+    name: '名前',
+    email: 'メールアドレス',
+    privacy: '名前とアドレスはホストに表示されます。他の参加者には表示されません。',
+    needsApproval: '登録にはホストの承認が必要です。',
+    register: '登録',
+    again: '登録済みの場合は、メールのリンクを使ってください。もう一度登録するとリンクを再取得できます。',
+    sent: 'メールを確認してください',
+    sentHint: (address) => `${address}にリンクを送信しました。リンクを開いて登録を完了してください。`,
+    otherAddress: '別のアドレスを使う',
+    confirmTitle: '登録を確認してください',
+    confirm: '登録を確認',
+    expired: 'このリンクは期限切れです。もう一度登録すると新しいリンクが届きます。',
+    results: {
+      approved: '登録が完了しました',
+      pending: '承認待ち',
+      declined: '登録は却下されました',
+    },
+    resultHints: {
+      approved: '専用リンクとカレンダーの予定をメールでお送りします。',
+      pending: 'ホストが登録を承認すると、専用リンクがメールで届きます。',
+      declined: '間違いだと思われる場合は、ホストにお問い合わせください。',
+    },
+    open: '会議に移動',
+    title: '参加登録',
+    totals: (approved, pending, came) =>
+      `登録済み：${number(approved)}・承認待ち：${number(pending)}・出席：${number(came)}`,
+    none: '登録者はまだいません。会議のリンクから登録ページが開きます。',
+    search: '名前またはアドレスで検索',
+    statuses: {
+      approved: '登録済み',
+      pending: '承認待ち',
+      declined: '却下',
+    },
+    came: '出席',
+    approve: '承認',
+    approveAll: 'すべて承認',
+    decline: '却下',
+    about: (action, name) => `${action}：${name}`,
+  },
 };
 
 export const live: LiveTexts = {
@@ -3136,6 +3293,7 @@ export const live: LiveTexts = {
       how: '参加者の割り当て',
       hows: { random: 'ランダムに割り当てる', manual: '手動で割り当てる', choose: '参加者がルームを選ぶ' },
       create: 'ルームを作成',
+      usePrepared: (count, day) => `${day}用に準備した${number(count)}グループを使う`,
     },
     manage: {
       rename: (room) => `${room}の名前`,
@@ -3150,6 +3308,8 @@ export const live: LiveTexts = {
       distribute: 'ランダムに割り当てる',
       shuffle: '全員をシャッフル',
       download: '出席状況をダウンロード',
+      result: '成果を表示',
+      resultOf: (room) => `${room}の成果を表示（全員に）`,
     },
     control: {
       time: '制限時間',
@@ -3168,6 +3328,8 @@ export const live: LiveTexts = {
       participants_choose: '参加者がルームを選べるようにする',
       participants_may_return: '参加者がメインルームに戻れるようにする',
       assign_latecomers: '後から参加した人を自動で割り当てる',
+      draw: '参加者は自分のルームで描画できる',
+      share_screen: '参加者は自分のルームで発表できる',
     },
   },
   pollPanel: {
@@ -3219,6 +3381,7 @@ export const live: LiveTexts = {
       incomplete: '質問と、異なる選択肢を2つ以上入力してください。',
       noAnswer: '正解を指定してください。',
     },
+    voted: '投票しました。',
   },
   consent: {
     question: 'この会議はライブ配信中です。配信に出演しますか？',
@@ -3306,6 +3469,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `${name}さんへのステージの招待は、辞退されたか取り消されました。`,
     stage: '登壇者',
     attendees: (count) => `一般参加者（${number(count)}）`,
+    backstage: {
+      notice: 'バックステージです。一般参加者には映像も音声も届かず、録画もされません。',
+      goLive: '本番を開始',
+      isLive: '本番が始まりました',
+      liveHint: '一般参加者に映像と音声が届いています。',
+    },
   },
   platformRoom: {
     welcome: 'ウェルカムメッセージ',
@@ -3352,6 +3521,43 @@ export const live: LiveTexts = {
       noRenderer:
         'このブラウザではスライドを準備できません。インターネット接続を確認するか、ブラウザを更新するか、画面を共有してください。',
     },
+    pointer: 'レーザーポインター',
+    fitWidth: '幅に合わせる',
+    thumbnails: 'サムネイル',
+    isLast: 'これが最後のスライドです。',
+    enlarge: 'スライドを表示',
+    pdf: {
+      action: 'PDFをダウンロード',
+      actionOfHosts: 'PDFをダウンロード・配布',
+      title: (name) => `${name}のPDF`,
+      allPages: 'PDFには、未表示のものも含めてすべてのスライドが入ります。',
+      shownPages: 'PDFには、あなたに表示されたスライドが入ります。',
+      withDrawings: '描画を含める',
+      download: 'ダウンロード',
+      handOut: 'チャットで配布',
+      handOutHint: '会議の終了後、チャットのファイルは「まとめ」にあります。',
+      failed: 'PDFを作成できませんでした。インターネット接続を確認して、もう一度お試しください。',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name}が画面を共有しています。`,
+    notSharing: (name) => `${name}が画面共有を停止しました。`,
+    resumed: '会議が再開されました。',
+    reconnected: '再接続しました。',
+    pollOpened: (question) => `新しい投票：${question}`,
+    pollClosed: (question) => `投票が終了しました：${question}`,
+    pollResults: (question) => `投票結果が公開されました：${question}`,
+    answered: (question, answer) => `あなたの質問「${question}」への回答：${answer}`,
+  },
+  realTime: {
+    hint: '入力中のテキストは全員に表示され、音声と同じように記録されます。',
+    empty: '話す代わりに入力されたテキストがここに表示されます。',
+    field: '話す代わりに入力',
+    finish: '行を確定',
+    close: 'リアルタイムテキストを非表示',
+    mayNotType: 'ミュート解除が許可されると入力できます。',
+    notSent: '行は確定されませんでした。',
+    typed: (name, words) => `${name}の入力：${words}`,
   },
 };
 

@@ -75,7 +75,12 @@ export const call: CallTexts = {
       `Aguardando ${owner ?? 'o anfitrião'} abrir a sala. Mantenha esta página aberta. Quando a sala abrir, você poderá testar a câmera e o microfone e depois entrar.`,
     ownerSignIn: 'Esta sala é sua? Faça login',
   },
-  profile: { name: 'Seu nome', namePlaceholder: 'Visível para todos na reunião', guest: 'Visitante' },
+  profile: {
+    name: 'Seu nome',
+    namePlaceholder: 'Visível para todos na reunião',
+    guest: 'Visitante',
+    hiddenNamePlaceholder: 'Visível para os anfitriões e nas suas mensagens',
+  },
   returning: {
     title: 'Já entrou nesta reunião antes?',
     hint: 'Alguém já entrou nesta reunião por este navegador. Se foi você, continue como a mesma pessoa para manter sua função, votos, mensagens e gravações.',
@@ -491,6 +496,7 @@ export const call: CallTexts = {
     savingChat: 'Salvando o chat…',
     saveAs: { text: 'Salvar chat como texto', csv: 'Salvar chat como planilha (CSV)', json: 'Salvar chat como JSON' },
     fileName: (format) => `chat.${format}`,
+    emptyForReaders: 'Ainda não há mensagens.',
   },
   people: {
     title: 'Pessoas',
@@ -512,6 +518,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `Desbloquear ${name}`,
     someone: 'Alguém',
     roles: { host: 'Anfitrião', co_host: 'Coanfitrião', presenter: 'Apresentador' },
+    more: 'Mostrar mais',
   },
   menu: {
     of: (name) => `Opções para ${name}`,
@@ -539,6 +546,12 @@ export const call: CallTexts = {
     blockedStay: 'A pessoa só poderá voltar quando um anfitrião a desbloquear.',
     guestsReturn:
       'Quem não tem conta pode voltar com outro nome. Para impedir isso, bloqueie a reunião ou use a sala de espera.',
+    floor: {
+      give: (name) => `Dar a palavra a ${name}`,
+      takeFrom: (name) => `Retirar a palavra de ${name}`,
+      take: 'Retirar a palavra',
+      has: 'Tem a palavra',
+    },
   },
   permissions: {
     names: {
@@ -767,6 +780,11 @@ export const call: CallTexts = {
     dismissed: 'Descartada',
     restore: 'Restaurar',
     download: 'Baixar perguntas',
+    pending: 'Aguardando revisão',
+    approve: 'Aprovar',
+    reviewed: 'Um anfitrião revisa cada pergunta antes que os outros a vejam.',
+    turnOnReview: 'Revisar as perguntas antes',
+    turnOffReview: 'Mostrar as perguntas sem revisão',
   },
   files: {
     attach: 'Anexar arquivos',
@@ -847,7 +865,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: 'Desenhar na tela',
-      tools: { freedraw: 'Caneta', arrow: 'Seta', rectangle: 'Retângulo', text: 'Texto', eraser: 'Borracha' },
+      tools: {
+        freedraw: 'Caneta',
+        arrow: 'Seta',
+        rectangle: 'Retângulo',
+        text: 'Texto',
+        eraser: 'Borracha',
+        highlighter: 'Marca-texto',
+      },
       colours: { red: 'Vermelho', yellow: 'Amarelo', green: 'Verde', blue: 'Azul', black: 'Preto' },
       undo: 'Desfazer',
       done: 'Concluir',
@@ -1074,6 +1099,7 @@ export const call: CallTexts = {
     permit: 'Permitir escrever legendas',
     forbid: 'Não permitir escrever legendas',
     jump: (at) => `Reproduzir a partir de ${at}`,
+    realTime: 'Texto em tempo real',
   },
   streams: {
     title: 'Transmissão ao vivo',
@@ -1328,6 +1354,8 @@ export const call: CallTexts = {
     shutting_down: 'O servidor está reiniciando. Tente novamente em instantes.',
     too_slow: 'Sua conexão está lenta demais. Tente novamente ou use outra rede.',
     POLICY_DENIED: 'A política da sua organização não permite isso.',
+    REGISTRATION_CLOSED: 'As inscrições estão encerradas.',
+    REGISTRATION_REQUIRED: 'Esta reunião exige inscrição. Recarregue a página para se inscrever.',
   },
   callErrors: {
     ACCESS_DENIED: 'Você não pode fazer isso nesta reunião.',
@@ -1336,6 +1364,12 @@ export const call: CallTexts = {
   removedBecause: (reason) => `O anfitrião removeu você da reunião: ${reason}`,
   unknownError: 'Ocorreu um erro. Tente novamente.',
   withDetails: (message, details) => `${message} (Detalhes técnicos: ${details})`,
+  limits: {
+    date: (max) => `O limite por data é ${number(max)}. Exclua algo ou escolha outra data.`,
+    series: (max) => `O limite por série é ${number(max)}. Exclua itens antigos ou crie outra série.`,
+    full: (max) => `As ${number(max)} vagas estão preenchidas. Peça um convite ao anfitrião.`,
+    other: (max) => `O limite de ${number(max)} foi atingido. Remova um item primeiro.`,
+  },
 };
 
 const FREQUENCIES = {
@@ -1514,6 +1548,7 @@ export const portal: PortalTexts = {
       'policy.': 'Políticas',
       'user.': 'Usuários',
       stage: 'Palco do webinar',
+      'registration.': 'Inscrições',
     },
     actions: {
       'meeting.create': 'Criou uma reunião',
@@ -1646,6 +1681,10 @@ export const portal: PortalTexts = {
       'stage.invite': 'Convidou um participante ao palco',
       'stage.join': 'Subiu ao palco',
       'stage.leave': 'Encerrou um convite ou uma participação no palco',
+      'breakout_rooms.plan': 'Preparou grupos para uma data',
+      'meeting.go_live': 'Encerrou os bastidores de um webinar',
+      'registration.approve': 'Aprovou inscrições',
+      'registration.decline': 'Recusou inscrições',
     },
     title: 'Auditoria',
   },
@@ -2191,6 +2230,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${when}: ${reason} ${node === null ? 'A pessoa não se reconectou.' : `A pessoa se reconectou ao nó ${String(node)}.`}`,
+    day: 'Data',
   },
   recap: {
     title: 'Resumo',
@@ -2269,6 +2309,11 @@ export const portal: PortalTexts = {
           'Ele é reservado aos anfitriões, convidados e participantes da reunião. Peça um convite a um anfitrião.',
       },
       noRecordings: 'Não há gravações que você possa reproduzir',
+    },
+    preparation: (time) => `${time} (preparação)`,
+    slidesTab: {
+      all: 'Slides',
+      some: 'Slides e quadros brancos',
     },
   },
   reset: {
@@ -2551,6 +2596,8 @@ export const portal: PortalTexts = {
       nobody: 'Ainda não há convidados. Compartilhe o link ou edite a reunião para convidar pessoas.',
       showAll: (count) => `Mostrar todos (${number(count)})`,
       addressesHint: 'Digite ou cole endereços de e-mail.',
+      panellist: 'Palestrante',
+      isPanellist: (name) => `Palestrante: ${name}`,
     },
     access: {
       title: 'Acesso',
@@ -2642,6 +2689,7 @@ export const portal: PortalTexts = {
       confirmCancel: 'Cancelar ocorrência',
       keep: 'Manter',
       done: { moved: 'Ocorrência reagendada.', cancelled: 'Ocorrência cancelada.', restored: 'Ocorrência restaurada.' },
+      prepare: 'Preparar',
     },
     cancel: {
       meeting: 'Cancelar reunião',
@@ -2705,6 +2753,31 @@ export const portal: PortalTexts = {
       },
       notEncrypted: 'Indisponível com a criptografia de ponta a ponta.',
       summary: (kind, limit) => `${kind} · até ${people(limit)}`,
+    },
+    inGroups: {
+      draw: 'Desenhar nas salas simultâneas',
+      share_screen: 'Apresentar nas salas simultâneas',
+    },
+    webinar: {
+      title: 'Webinar',
+      backstage: 'Começar nos bastidores',
+      review_questions: 'Revisar as perguntas antes',
+      presenters_answer: 'Os palestrantes podem responder perguntas',
+      registration: 'Inscrição',
+      modes: {
+        off: 'Não é necessária',
+        automatic: 'Obrigatória',
+        approval: 'Obrigatória, com aprovação',
+      },
+      hints: {
+        backstage:
+          'Anfitriões e palestrantes se preparam em particular. Os participantes aguardam até você entrar ao vivo.',
+        review_questions: 'Os participantes veem uma pergunta depois que um anfitrião a aprova.',
+        presenters_answer: 'Por escrito ou ao vivo.',
+        registration: 'Quem se inscreve recebe por e-mail um link pessoal, um evento de calendário e um lembrete.',
+      },
+      needsMail: 'A inscrição não está disponível porque este servidor não envia e-mails.',
+      needsGuests: 'A inscrição exige uma reunião que aceite convidados e não tenha senha.',
     },
   },
   signIn: {
@@ -2834,6 +2907,7 @@ export const portal: PortalTexts = {
       last: 'Este é o último administrador com conta. Primeiro, dê a função de administrador a outra pessoa.',
       save: 'Salvar',
       done: (name) => `A função de ${name} foi alterada.`,
+      hint: 'O que cada função pode fazer é definido em “Políticas”. Administradores podem fazer tudo.',
     },
     reset: {
       action: 'Criar link de redefinição de senha',
@@ -2895,6 +2969,13 @@ export const portal: PortalTexts = {
         'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Exportar ou apagar um passa a abranger os dois. Não é possível desfazer.',
       confirm: 'Vincular usuários',
       done: 'Os usuários foram vinculados.',
+    },
+    calls: {
+      action: 'Chamadas',
+      title: (name) => `Chamadas de ${name}`,
+      meeting: 'Reunião',
+      time: 'Data e hora',
+      none: 'Nenhuma chamada',
     },
   },
   webhooks: {
@@ -3001,6 +3082,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} de 100`,
     moreVisits: (count) => `mais ${number(count)}`,
     title: 'Presença',
+    search: 'Buscar por nome ou endereço',
+    series: {
+      title: 'Todas as datas',
+      heading: (dates) => `Presença em todas as datas (${number(dates)})`,
+      hint: 'Os minutos de cada data. Uma célula vazia indica que a pessoa não era esperada.',
+      attended: 'Presenças',
+      absent: 'Ausente',
+      order: 'Ordenar por',
+      orders: {
+        name: 'Nome',
+        absent: 'Mais faltas',
+        attended: 'Mais presenças',
+      },
+    },
   },
   livekit: {
     title: 'Chaves do LiveKit',
@@ -3250,6 +3345,8 @@ export const portal: PortalTexts = {
       submit: 'Continuar',
       invalid: 'Este não é o link pessoal de um convite. Copie o link completo do e-mail.',
     },
+    onDate: 'Em uma data',
+    lastDay: 'Último dia',
   },
   allStreams: {
     title: 'Transmissões',
@@ -3263,6 +3360,66 @@ export const portal: PortalTexts = {
     stopEffect: 'A transmissão para em todos os destinos e para todos os espectadores. A reunião continua.',
     revokeLink: 'Revogar o link',
     revokeEffect: 'O link para assistir deixa de funcionar. Os outros destinos continuam recebendo a transmissão.',
+  },
+  preparation: {
+    title: (date) => `Preparar: ${date}`,
+    summary: (decks, polls, groups) =>
+      `Apresentações: ${number(decks)} · Enquetes: ${number(polls)} · Grupos: ${number(groups)}`,
+    polls: 'Enquetes',
+    pollsHint: 'Os rascunhos ficam privados até você iniciá-los na chamada.',
+    addPoll: 'Adicionar enquete',
+    edit: 'Editar',
+    delete: 'Excluir',
+    about: (action, name) => `${action}: ${name}`,
+    groups: 'Grupos',
+    groupsHint: 'Na chamada, esses grupos aparecem em “Salas simultâneas”.',
+    count: 'Número de grupos',
+    group: (position) => `Grupo ${number(position)}`,
+    noGroup: 'Sem grupo',
+    groupOf: (name) => `Grupo de ${name}`,
+    shuffle: 'Distribuir aleatoriamente',
+    save: 'Salvar grupos',
+    saved: 'Os grupos foram salvos.',
+  },
+  registrations: {
+    name: 'Seu nome',
+    email: 'Seu endereço de e-mail',
+    privacy: 'Os anfitriões veem seu nome e seu endereço. Os outros participantes, não.',
+    needsApproval: 'Um anfitrião aprova cada inscrição.',
+    register: 'Inscrever-se',
+    again: 'Já se inscreveu? Use o link do seu e-mail ou inscreva-se de novo para recuperá-lo.',
+    sent: 'Confira seu e-mail',
+    sentHint: (address) => `Enviamos um link para ${address}. Abra-o para concluir a inscrição.`,
+    otherAddress: 'Usar outro endereço',
+    confirmTitle: 'Confirme sua inscrição',
+    confirm: 'Confirmar inscrição',
+    expired: 'Este link expirou. Inscreva-se de novo para receber outro.',
+    results: {
+      approved: 'Inscrição confirmada',
+      pending: 'Aguardando aprovação',
+      declined: 'Sua inscrição foi recusada',
+    },
+    resultHints: {
+      approved: 'Você receberá por e-mail seu link pessoal e um evento de calendário.',
+      pending: 'Você receberá seu link pessoal por e-mail quando um anfitrião aprovar sua inscrição.',
+      declined: 'Fale com o anfitrião se achar que é um engano.',
+    },
+    open: 'Ir para a reunião',
+    title: 'Inscrições',
+    totals: (approved, pending, came) =>
+      `Inscritos: ${number(approved)} · Aguardando: ${number(pending)} · Presentes: ${number(came)}`,
+    none: 'Ninguém se inscreveu ainda. O link da reunião abre a página de inscrição.',
+    search: 'Buscar por nome ou endereço',
+    statuses: {
+      approved: 'Aprovada',
+      pending: 'Aguardando',
+      declined: 'Recusada',
+    },
+    came: 'Participou',
+    approve: 'Aprovar',
+    approveAll: 'Aprovar todas',
+    decline: 'Recusar',
+    about: (action, name) => `${action}: ${name}`,
   },
 };
 
@@ -3279,6 +3436,7 @@ export const live: LiveTexts = {
         choose: 'Deixar os participantes escolherem a sala',
       },
       create: 'Criar salas',
+      usePrepared: (count, day) => `Usar os grupos preparados para ${day} (${number(count)})`,
     },
     manage: {
       rename: (room) => `Nome de ${room}`,
@@ -3293,6 +3451,8 @@ export const live: LiveTexts = {
       distribute: 'Distribuir aleatoriamente',
       shuffle: 'Redistribuir todos',
       download: 'Baixar lista de presença',
+      result: 'Mostrar resultado',
+      resultOf: (room) => `Mostrar resultado de ${room} para todos`,
     },
     control: {
       time: 'Limite de tempo',
@@ -3311,6 +3471,8 @@ export const live: LiveTexts = {
       participants_choose: 'As pessoas podem escolher a sala',
       participants_may_return: 'As pessoas podem voltar à sala principal',
       assign_latecomers: 'Distribuir automaticamente quem entrar depois',
+      draw: 'As pessoas podem desenhar na sua sala',
+      share_screen: 'As pessoas podem apresentar na sua sala',
     },
   },
   pollPanel: {
@@ -3366,6 +3528,7 @@ export const live: LiveTexts = {
       incomplete: 'Insira uma pergunta e pelo menos duas opções diferentes.',
       noAnswer: 'Marque a resposta correta.',
     },
+    voted: 'Seu voto foi registrado.',
   },
   consent: {
     question: 'Esta reunião está sendo transmitida ao vivo. Quer aparecer na transmissão?',
@@ -3454,6 +3617,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `O convite ao palco para ${name} foi recusado ou retirado.`,
     stage: 'No palco',
     attendees: (count) => `Participantes (${number(count)})`,
+    backstage: {
+      notice: 'Você está nos bastidores. Os participantes não veem nem ouvem você, e nada é gravado.',
+      goLive: 'Entrar ao vivo',
+      isLive: 'Você está ao vivo',
+      liveHint: 'Agora os participantes veem e ouvem você.',
+    },
   },
   platformRoom: {
     welcome: 'Mensagem de boas-vindas',
@@ -3499,6 +3668,43 @@ export const live: LiveTexts = {
       noRenderer:
         'Este navegador não consegue preparar slides. Verifique sua conexão com a internet, atualize o navegador ou compartilhe a tela.',
     },
+    pointer: 'Ponteiro laser',
+    fitWidth: 'Ajustar à largura',
+    thumbnails: 'Miniaturas',
+    isLast: 'Este é o último slide.',
+    enlarge: 'Mostrar slides',
+    pdf: {
+      action: 'Baixar PDF',
+      actionOfHosts: 'Baixar ou distribuir PDF',
+      title: (name) => `${name} em PDF`,
+      allPages: 'O PDF tem todos os slides, mesmo os que não foram mostrados.',
+      shownPages: 'O PDF tem os slides que foram mostrados a você.',
+      withDrawings: 'Incluir desenhos',
+      download: 'Baixar',
+      handOut: 'Distribuir no chat',
+      handOutHint: 'Depois da reunião, os arquivos do chat ficam no resumo.',
+      failed: 'Não foi possível criar o PDF. Verifique sua conexão com a internet e tente de novo.',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name} está compartilhando a tela.`,
+    notSharing: (name) => `${name} parou de compartilhar a tela.`,
+    resumed: 'A reunião continua.',
+    reconnected: 'A conexão foi restabelecida.',
+    pollOpened: (question) => `Nova enquete: ${question}`,
+    pollClosed: (question) => `Enquete encerrada: ${question}`,
+    pollResults: (question) => `Os resultados da enquete estão disponíveis: ${question}`,
+    answered: (question, answer) => `Resposta à sua pergunta “${question}”: ${answer}`,
+  },
+  realTime: {
+    hint: 'Todos veem seu texto enquanto você digita. Ele é gravado como a fala.',
+    empty: 'O que as pessoas digitam em vez de falar aparece aqui.',
+    field: 'Digite em vez de falar',
+    finish: 'Concluir linha',
+    close: 'Ocultar texto em tempo real',
+    mayNotType: 'Você poderá digitar quando puder ativar o microfone.',
+    notSent: 'Sua linha não foi concluída.',
+    typed: (name, words) => `${name} digitou: ${words}`,
   },
 };
 

@@ -85,7 +85,12 @@ export const call: CallTexts = {
       `正在等待${owner ?? '主持人'}开启会议室，请勿关闭此页面。会议室开启后，您可以先检查摄像头和麦克风，再加入会议。`,
     ownerSignIn: '这是您的会议室？请登录',
   },
-  profile: { name: '您的姓名', namePlaceholder: '会议中的所有人都能看到', guest: '访客' },
+  profile: {
+    name: '您的姓名',
+    namePlaceholder: '会议中的所有人都能看到',
+    guest: '访客',
+    hiddenNamePlaceholder: '向主持人显示，也会随您的发言显示',
+  },
   returning: {
     title: '之前加入过此会议？',
     hint: '有人曾通过此浏览器加入该会议。如果是您本人，请以同一身份继续，以保留您的角色、投票、消息和录制内容。',
@@ -460,6 +465,7 @@ export const call: CallTexts = {
     savingChat: '正在保存聊天记录…',
     saveAs: { text: '将聊天记录保存为文本', csv: '将聊天记录保存为表格（CSV）', json: '将聊天记录保存为 JSON' },
     fileName: (format) => `聊天记录.${format}`,
+    emptyForReaders: '暂无消息。',
   },
   people: {
     title: '参会者',
@@ -481,6 +487,7 @@ export const call: CallTexts = {
     unblockOf: (name) => `解除对${name}的屏蔽`,
     someone: '某人',
     roles: { host: '主持人', co_host: '联席主持人', presenter: '演示者' },
+    more: '显示更多',
   },
   menu: {
     of: (name) => `${name}的选项`,
@@ -498,6 +505,12 @@ export const call: CallTexts = {
     blockQuestion: (name) => `要移出并屏蔽${name}吗？`,
     blockedStay: '在主持人解除屏蔽前，对方无法重新加入。',
     guestsReturn: '没有账号的人可以换个名字重新加入。如需阻止，请锁定会议或开启等候室。',
+    floor: {
+      give: (name) => `允许${name}发言`,
+      takeFrom: (name) => `取消${name}的发言权限`,
+      take: '取消发言权限',
+      has: '已允许发言',
+    },
   },
   permissions: {
     names: {
@@ -723,6 +736,11 @@ export const call: CallTexts = {
     dismissed: '已忽略',
     restore: '恢复',
     download: '下载问题',
+    pending: '等待审核',
+    approve: '通过',
+    reviewed: '每个问题经主持人审核后才会向其他人显示。',
+    turnOnReview: '先审核问题',
+    turnOffReview: '不经审核显示问题',
   },
   files: {
     attach: '添加附件',
@@ -799,7 +817,14 @@ export const call: CallTexts = {
     },
     annotations: {
       start: '在屏幕上批注',
-      tools: { freedraw: '画笔', arrow: '箭头', rectangle: '矩形', text: '文本', eraser: '橡皮擦' },
+      tools: {
+        freedraw: '画笔',
+        arrow: '箭头',
+        rectangle: '矩形',
+        text: '文本',
+        eraser: '橡皮擦',
+        highlighter: '荧光笔',
+      },
       colours: { red: '红色', yellow: '黄色', green: '绿色', blue: '蓝色', black: '黑色' },
       undo: '撤销',
       done: '完成',
@@ -999,6 +1024,7 @@ export const call: CallTexts = {
     permit: '允许输入字幕',
     forbid: '不允许输入字幕',
     jump: (at) => `从 ${at} 开始播放`,
+    realTime: '实时文字',
   },
   streams: {
     title: '直播',
@@ -1230,11 +1256,19 @@ export const call: CallTexts = {
     shutting_down: '服务器正在重启，请稍后重试。',
     too_slow: '您的网速过慢。请重试，或使用其他网络。',
     POLICY_DENIED: '您所在组织的策略不允许此操作。',
+    REGISTRATION_CLOSED: '报名已截止。',
+    REGISTRATION_REQUIRED: '此会议需要报名。请重新加载页面进行报名。',
   },
   callErrors: { ACCESS_DENIED: '您无法在此会议中执行此操作。', E2EE_REQUIRED: '端到端加密会议不支持此功能。' },
   removedBecause: (reason) => `主持人已将您移出会议：${reason}`,
   unknownError: '出错了，请重试。',
   withDetails: (message, details) => `${message}（技术详情：${details}）`,
+  limits: {
+    date: (max) => `每个日期最多 ${number(max)} 个。请删除一个，或选择其他日期。`,
+    series: (max) => `每个系列最多 ${number(max)} 个。请删除旧内容，或新建系列。`,
+    full: (max) => `${number(max)} 个名额已满。请向主持人索取邀请。`,
+    other: (max) => `已达到 ${number(max)} 个的上限。请先移除一个。`,
+  },
 };
 
 export const portal: PortalTexts = {
@@ -1378,6 +1412,7 @@ export const portal: PortalTexts = {
       'policy.': '策略',
       'user.': '用户',
       stage: '网络研讨会讲台',
+      'registration.': '报名',
     },
     actions: {
       'meeting.create': '创建了会议',
@@ -1510,6 +1545,10 @@ export const portal: PortalTexts = {
       'stage.invite': '邀请了参会者上台',
       'stage.join': '已上台',
       'stage.leave': '结束了上台邀请或台上发言',
+      'breakout_rooms.plan': '为某个日期准备了分组',
+      'meeting.go_live': '结束了网络研讨会的后台准备',
+      'registration.approve': '批准了报名',
+      'registration.decline': '拒绝了报名',
     },
     title: '审计日志',
   },
@@ -2012,6 +2051,7 @@ export const portal: PortalTexts = {
     },
     move: (when, reason, node) =>
       `${when}：${reason}${node === null ? '该参会者未重新连接。' : `该参会者已重新连接到节点 ${String(node)}。`}`,
+    day: '日期',
   },
   recap: {
     title: '会议回顾',
@@ -2086,6 +2126,11 @@ export const portal: PortalTexts = {
         stranger: '仅会议的主持人、受邀者和参会者可以查看。请让主持人邀请您。',
       },
       noRecordings: '没有您可以播放的录制内容',
+    },
+    preparation: (time) => `${time}（准备）`,
+    slidesTab: {
+      all: '幻灯片',
+      some: '幻灯片和白板',
     },
   },
   reset: {
@@ -2343,6 +2388,8 @@ export const portal: PortalTexts = {
       nobody: '尚未邀请任何人。您可以分享链接，或编辑会议来邀请他人。',
       showAll: (count) => `显示全部 ${people(count)}`,
       addressesHint: '输入或粘贴邮箱地址。',
+      panellist: '嘉宾',
+      isPanellist: (name) => `嘉宾：${name}`,
     },
     access: {
       title: '入会权限',
@@ -2429,6 +2476,7 @@ export const portal: PortalTexts = {
       confirmCancel: '取消本场',
       keep: '保留',
       done: { moved: '本场会议已改期。', cancelled: '本场会议已取消。', restored: '本场会议已恢复。' },
+      prepare: '准备',
     },
     cancel: {
       meeting: '取消会议',
@@ -2490,6 +2538,30 @@ export const portal: PortalTexts = {
       },
       notEncrypted: '使用端到端加密时不可用。',
       summary: (kind, limit) => `${kind} · 最多 ${people(limit)}`,
+    },
+    inGroups: {
+      draw: '在分组讨论室中绘图',
+      share_screen: '在分组讨论室中演示',
+    },
+    webinar: {
+      title: '网络研讨会',
+      backstage: '先在后台准备',
+      review_questions: '先审核问题',
+      presenters_answer: '嘉宾可以回答问题',
+      registration: '报名',
+      modes: {
+        off: '不需要',
+        automatic: '需要',
+        approval: '需要，且须批准',
+      },
+      hints: {
+        backstage: '主持人和嘉宾可私下准备。参会者将等待，直到您正式开始。',
+        review_questions: '问题经主持人通过后，参会者才能看到。',
+        presenters_answer: '可书面或现场回答。',
+        registration: '报名者会通过邮件收到专属链接、日历日程和提醒。',
+      },
+      needsMail: '此服务器不发送邮件，因此无法使用报名功能。',
+      needsGuests: '报名功能要求会议允许访客且未设置密码。',
     },
   },
   signIn: {
@@ -2608,6 +2680,7 @@ export const portal: PortalTexts = {
       last: '这是最后一位拥有账号的管理员。请先将其他人设为管理员。',
       save: '保存',
       done: (name) => `已更改${name}的角色。`,
+      hint: '各角色的权限在“策略”中设置。管理员拥有全部权限。',
     },
     reset: {
       action: '创建密码重置链接',
@@ -2668,6 +2741,13 @@ export const portal: PortalTexts = {
         '仅当两者是同一个人时才执行此操作，例如改用单点登录之后。继续使用的用户将接管会议及其中的角色。此后导出或清除其中一个将同时涵盖两者。此操作无法撤销。',
       confirm: '关联用户',
       done: '已关联用户。',
+    },
+    calls: {
+      action: '通话',
+      title: (name) => `${name}的通话`,
+      meeting: '会议',
+      time: '时间',
+      none: '没有通话',
     },
   },
   webhooks: {
@@ -2772,6 +2852,20 @@ export const portal: PortalTexts = {
     score: (points) => `${number(points)} 分（满分 100）`,
     moreVisits: (count) => `另有 ${number(count)} 次`,
     title: '出席记录',
+    search: '按姓名或地址搜索',
+    series: {
+      title: '所有日期',
+      heading: (dates) => `${number(dates)} 场的出席情况`,
+      hint: '每场的出席分钟数。空白表示此人当时无需出席。',
+      attended: '出席',
+      absent: '缺席',
+      order: '排序方式',
+      orders: {
+        name: '姓名',
+        absent: '缺席最多',
+        attended: '出席最多',
+      },
+    },
   },
   livekit: {
     title: 'LiveKit 密钥',
@@ -2981,6 +3075,8 @@ export const portal: PortalTexts = {
       submit: '继续',
       invalid: '这不是邀请中的专属链接。请从邮件中复制完整链接。',
     },
+    onDate: '指定日期',
+    lastDay: '最后一天',
   },
   allStreams: {
     title: '直播',
@@ -2995,6 +3091,65 @@ export const portal: PortalTexts = {
     revokeLink: '撤销链接',
     revokeEffect: '观看链接将失效。其他推流目标仍会收到直播。',
   },
+  preparation: {
+    title: (date) => `准备：${date}`,
+    summary: (decks, polls, groups) => `${number(decks)} 份幻灯片 · ${number(polls)} 个投票 · ${number(groups)} 个分组`,
+    polls: '投票',
+    pollsHint: '草稿在您于通话中发起之前不会公开。',
+    addPoll: '添加投票',
+    edit: '编辑',
+    delete: '删除',
+    about: (action, name) => `${action}：${name}`,
+    groups: '分组',
+    groupsHint: '通话时可在“分组讨论室”中使用这些分组。',
+    count: '分组数量',
+    group: (position) => `第 ${number(position)} 组`,
+    noGroup: '未分组',
+    groupOf: (name) => `${name}的分组`,
+    shuffle: '随机分配',
+    save: '保存分组',
+    saved: '分组已保存。',
+  },
+  registrations: {
+    name: '您的姓名',
+    email: '您的电子邮件地址',
+    privacy: '主持人可以看到您的姓名和地址，其他参会者看不到。',
+    needsApproval: '每个报名都需经主持人批准。',
+    register: '报名',
+    again: '已经报名？请使用邮件中的链接，或再次报名以重新获取。',
+    sent: '请查收邮件',
+    sentHint: (address) => `我们已向 ${address} 发送链接。请打开链接完成报名。`,
+    otherAddress: '使用其他地址',
+    confirmTitle: '请确认报名',
+    confirm: '确认报名',
+    expired: '此链接已过期。请再次报名以获取新链接。',
+    results: {
+      approved: '报名成功',
+      pending: '等待批准',
+      declined: '您的报名已被拒绝',
+    },
+    resultHints: {
+      approved: '您的专属链接和日历日程将通过邮件发送。',
+      pending: '主持人批准后，您将通过邮件收到专属链接。',
+      declined: '如有疑问，请联系主持人。',
+    },
+    open: '前往会议',
+    title: '报名',
+    totals: (approved, pending, came) =>
+      `已报名：${number(approved)} · 待批准：${number(pending)} · 已出席：${number(came)}`,
+    none: '尚无人报名。会议链接会打开报名页面。',
+    search: '按姓名或地址搜索',
+    statuses: {
+      approved: '已报名',
+      pending: '待批准',
+      declined: '已拒绝',
+    },
+    came: '已出席',
+    approve: '批准',
+    approveAll: '全部批准',
+    decline: '拒绝',
+    about: (action, name) => `${action}：${name}`,
+  },
 };
 
 export const live: LiveTexts = {
@@ -3005,6 +3160,7 @@ export const live: LiveTexts = {
       how: '分配参会者',
       hows: { random: '随机分配', manual: '手动分配', choose: '让参会者自选讨论室' },
       create: '创建讨论室',
+      usePrepared: (count, day) => `使用为${day}准备的 ${number(count)} 个分组`,
     },
     manage: {
       rename: (room) => `“${room}”的名称`,
@@ -3019,6 +3175,8 @@ export const live: LiveTexts = {
       distribute: '随机分配',
       shuffle: '全部重新随机分配',
       download: '下载出席记录',
+      result: '展示成果',
+      resultOf: (room) => `向所有人展示成果：${room}`,
     },
     control: {
       time: '时间限制',
@@ -3037,6 +3195,8 @@ export const live: LiveTexts = {
       participants_choose: '允许参会者自选讨论室',
       participants_may_return: '允许参会者返回主会场',
       assign_latecomers: '自动分配后加入的参会者',
+      draw: '成员可在各自讨论室中绘图',
+      share_screen: '成员可在各自讨论室中演示',
     },
   },
   pollPanel: {
@@ -3084,6 +3244,7 @@ export const live: LiveTexts = {
       incomplete: '请输入问题和至少两个不同的选项。',
       noAnswer: '请标出正确答案。',
     },
+    voted: '已收到您的投票。',
   },
   consent: {
     question: '此会议正在直播。您要出现在直播中吗？',
@@ -3171,6 +3332,12 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `对${name}的上台邀请已被拒绝或撤回。`,
     stage: '台上',
     attendees: (count) => `参会者（${number(count)}）`,
+    backstage: {
+      notice: '您正在后台。参会者看不到也听不到您，且不会录制任何内容。',
+      goLive: '正式开始',
+      isLive: '已正式开始',
+      liveHint: '参会者现在可以看到并听到您。',
+    },
   },
   platformRoom: {
     welcome: '欢迎消息',
@@ -3214,6 +3381,43 @@ export const live: LiveTexts = {
       tooMany: (pages, limit) => `此 PDF 有 ${number(pages)} 页，上限为 ${number(limit)} 页。请拆分。`,
       noRenderer: '此浏览器无法准备幻灯片。请检查网络连接、更新浏览器或共享屏幕。',
     },
+    pointer: '激光笔',
+    fitWidth: '适合宽度',
+    thumbnails: '缩略图',
+    isLast: '这是最后一张幻灯片。',
+    enlarge: '显示幻灯片',
+    pdf: {
+      action: '下载 PDF',
+      actionOfHosts: '下载或分发 PDF',
+      title: (name) => `${name}的 PDF`,
+      allPages: 'PDF 包含所有幻灯片，包括尚未展示的。',
+      shownPages: 'PDF 包含已向您展示的幻灯片。',
+      withDrawings: '包含绘图',
+      download: '下载',
+      handOut: '在聊天中分发',
+      handOutHint: '会议结束后，可在会议回顾中找到聊天中的文件。',
+      failed: '无法创建 PDF。请检查网络连接后重试。',
+    },
+  },
+  roomNews: {
+    sharing: (name) => `${name}正在共享屏幕。`,
+    notSharing: (name) => `${name}已停止共享屏幕。`,
+    resumed: '会议继续。',
+    reconnected: '已重新连接。',
+    pollOpened: (question) => `新投票：${question}`,
+    pollClosed: (question) => `投票已结束：${question}`,
+    pollResults: (question) => `投票结果已公布：${question}`,
+    answered: (question, answer) => `对您的问题“${question}”的回答：${answer}`,
+  },
+  realTime: {
+    hint: '所有人都能实时看到您输入的文字，它会像语音一样被录制。',
+    empty: '以打字代替发言的内容会显示在这里。',
+    field: '以打字代替发言',
+    finish: '完成此行',
+    close: '隐藏实时文字',
+    mayNotType: '获准解除静音后即可输入。',
+    notSent: '此行未能完成。',
+    typed: (name, words) => `${name}输入了：${words}`,
   },
 };
 
