@@ -70,8 +70,8 @@ async function prepare({ open, look }, week) {
   const page = await open('tess', '/details');
   await click(page, 'prepare-occurrence');
   const dialog = page.getByRole('dialog');
-  await chooseFile(page, pdfFile(1, { name: `Week ${week}.pdf` }), 'dialog');
-  await dialog.locator('[data-testid=deck][data-ready="1"]').waitFor();
+  await chooseFile(page, pdfFile(2, { name: `Week ${week}.pdf` }), 'dialog');
+  await dialog.locator('[data-testid=deck][data-ready="2"]').waitFor();
   await dialog.getByTestId('add-poll').click();
   await byId(page, 'poll-question').fill(`Was week ${week} clear?`);
   for (const [index, option] of ['Yes', 'No'].entries()) await byId(page, 'poll-option', `[aria-label="Option ${index + 1}"]`).fill(option);
@@ -168,15 +168,25 @@ async function findThirdDate({ open, look }) {
   return new URL(page.url()).pathname.replace(/^\/m\/\w+/u, '');
 }
 
-async function checkLateStudent({ open, request }, recording) {
+/** An invitation opens what was shown, but a recording only for those who were there, or with whom it is shared. */
+async function checkLateStudent({ open, request, look }, recording) {
   const weeksOf = async (list, field) => (await request('lea', 'GET', `/${list}?from=2000-01-01&limit=100`))[list].map((one) => Number(/\d+/u.exec(one[field])));
-  const allowed = HELD.filter((week) => week >= ENROLLED);
-  for (const weeks of [await weeksOf('polls', 'question'), await weeksOf('whiteboards', 'name')]) assert.deepEqual(weeks.sort((a, b) => a - b), allowed);
-  const page = await open('lea', '/recap');
-  await byId(page, 'occurrence').waitFor();
-  assert.equal(await page.locator('[data-testid=occurrence] option').count(), allowed.length);
-  await open('lea', recording);
+  await request('tess', 'POST', '/polls', { question: 'What is in exam 99?', options: ['This', 'That'], status: 'draft' });
+  for (const weeks of [await weeksOf('polls', 'question'), await weeksOf('whiteboards', 'name')]) assert.deepEqual(weeks.sort((a, b) => a - b), HELD);
+  const { whiteboards } = await request('lea', 'GET', '/whiteboards');
+  const { pages } = await request('lea', 'GET', `/whiteboards/${whiteboards[RECORDED - 1].id}/slides`);
+  assert.deepEqual(pages.map(({ page }) => page), [1], 'the second page was never shown');
+  const page = await open('lea', recording);
   await eventually('the recording is withheld', page, () => /isn.t available/u.test(document.querySelector('h1')?.textContent));
+
+  const tess = await open('tess', recording);
+  await click(tess, 'share-recording');
+  await byId(tess, 'share-expiry').selectOption('date');
+  await byId(tess, 'share-last-day').fill(new Date(Date.now() + 250 * DAY_MS).toISOString().slice(0, 10));
+  await look(tess, 'course-share');
+  await click(tess, 'save-share');
+  await says(tess, 'share-state', '11:59');
+  await find(await open('lea', recording), '[data-testid=player] video').waitFor();
 }
 
 async function checkAttendance({ open, look }) {

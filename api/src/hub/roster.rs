@@ -130,7 +130,10 @@ impl Roster {
         let indices = if limit < self.all.len() {
             let (Ranking { people, hands, hosts, .. }, room) = (self.ranking(), own.and_then(|own| own.record.room));
             let lists = [people.get(&room), hands.get(&room), Some(hosts)];
-            let has = |one: &Listed, text| one.folded.get_or_init(|| folded(&one.record.name)).contains(text);
+            let has = |one: &Listed, text: &str| {
+                let name = one.folded.get_or_init(|| folded(&one.record.name));
+                text.split_whitespace().all(|word| name.contains(word))
+            };
             let found =
                 search.into_iter().flat_map(|text| (0..self.all.len()).filter(move |at| has(&self.all[*at], text)));
             lists

@@ -94,9 +94,9 @@ async fn a_visit_by_hosts_alone_is_preparation_and_leaves_the_last_date_as_it_wa
 
     let held = course.held().await;
     assert_eq!([&held[0]["is_preparation"], &held[1]["is_preparation"]], [&Value::Null, &json!(true)]);
-    let latest = course.get("host", "/attendance").await;
+    let latest = course.get("host", &format!("/attendance?at={}", text(&held[0]["started_at"]))).await;
     assert_eq!((&latest["started_at"], &latest["total_absent"]), (&held[0]["started_at"], &json!(2)));
-    let visit = course.get("host", &format!("/attendance?at={}", text(&held[1]["started_at"]))).await;
+    let visit = course.get("host", "/attendance").await;
     assert_eq!((&visit["total_attended"], &visit["total_absent"]), (&json!(2), &json!(0)));
     // Kim is not invited, and has attended the last date that counts.
     assert_eq!(course.column("kim", "polls", &lecture, "question").await, ["Clear?"]);
@@ -314,4 +314,20 @@ async fn only_the_next_page_can_be_prefetched_and_only_its_showing_gives_its_key
     assert_eq!((sealed(3).await, open(second.clone()).await), (None, None));
     course.show(&deck, 2).await;
     assert_eq!(open(second).await.unwrap(), b"RIFF0000WEBPVP8 Quiz 2");
+}
+
+#[tokio::test]
+async fn what_is_prepared_follows_its_date_through_moves() {
+    let weekly = json!({"meeting_start_time": DATE, "recurrence": {"rrule": "FREQ=WEEKLY", "timezone": "UTC"}});
+    let course = Lesson::scheduled(World::new(), weekly).await;
+    let (tuesday, friday) = ("2040-03-06T10:00:00Z", "2040-03-09T10:00:00Z");
+    course.host("PATCH", &format!("/occurrences/{DATE}"), json!({"start_time": tuesday})).await;
+    course.host("POST", "/whiteboards", json!({"slides": true, "planned_for": tuesday})).await;
+    let poll = json!({"question": "?", "options": ["a", "b"], "status": "draft", "planned_for": tuesday});
+    course.host("POST", "/polls", poll).await;
+    course.host("PUT", "/planned-groups", json!({"planned_for": tuesday, "groups": [{"name": "A"}]})).await;
+    course.host("PATCH", &format!("/occurrences/{tuesday}"), json!({"start_time": friday})).await;
+    for (path, list) in [("/whiteboards", "whiteboards"), ("/polls", "polls"), ("/planned-groups", "groups")] {
+        assert_eq!(course.get("host", path).await[list][0]["planned_for"], friday, "{list}");
+    }
 }

@@ -222,3 +222,41 @@ async fn registrations_are_exported_and_erased_and_the_unapproved_go_with_the_en
     assert_eq!((lesson.registrations().await, lesson.mails(&dan)), (json!([]), vec![]));
     assert_eq!(world.archive().await, 1);
 }
+
+#[tokio::test]
+async fn registering_again_sends_the_link_again_and_lifts_no_block() {
+    let lesson = webinar("automatic").await;
+    lesson.register(ZOE).await;
+    lesson.register(ZOE).await;
+    assert_eq!(lesson.mails(ZOE).iter().filter(|mail| mail.calendar.is_some()).count(), 2);
+
+    lesson.host("POST", "/start", json!({})).await;
+    lesson.host("POST", "/participants", json!({"participants": ["kim"], "send_invitation": false})).await;
+    let kim = lesson.enter("kim").await;
+    lesson.host("DELETE", "/participants", json!({"participant_ids": [kim], "block": true})).await;
+    lesson.request("kim@example.org", "Kim").await;
+    let token = json!({"token": lesson.latest_link("kim@example.org")});
+    assert_eq!(lesson.ask("", "POST", "/registrations/confirm", token).await.status, 403);
+}
+
+#[tokio::test]
+async fn a_declined_person_who_has_left_cannot_return() {
+    let lesson = webinar("automatic").await;
+    lesson.register(ZOE).await;
+    lesson.host("POST", "/start", json!({})).await;
+    let link = lesson.latest_link(ZOE);
+    let joined = lesson.join_with(&link).await.json()["data"].take();
+    let (world, leave) = (&lesson.server.world, format!("/api/meeting/{}/leave", lesson.id));
+    world.connect(&lesson.id, joined["participant_id"].as_str().unwrap()).await;
+    world.ask("POST", &leave, joined["access_token"].as_str(), Some(&json!({}))).await;
+    lesson.host("PATCH", "/registrations", json!({"emails": [ZOE], "status": "declined"})).await;
+    assert_eq!(lesson.join_with(&link).await.code(), "REGISTRATION_REQUIRED");
+}
+
+#[tokio::test]
+async fn a_password_cannot_close_a_registration_unnoticed() {
+    let lesson = webinar("automatic").await;
+    for change in [json!({"meeting_password": "secret-owl"}), json!({"guests_allowed": false})] {
+        assert_eq!(lesson.ask("host", "PATCH", "", change).await.code(), "VALIDATION_FAILED");
+    }
+}

@@ -177,6 +177,8 @@ pub(crate) struct CurrentUser {
     pub(crate) has_password: bool,
     /// Whether the cluster has a mail server, so that invitations are sent.
     pub(crate) sends_mail: bool,
+    /// The version of the cluster's data. Features that need a later one are refused with `NOT_SUPPORTED_YET`.
+    pub(crate) cluster_version: u8,
     /// Present if the tenant has a policy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) policy: Option<OwnPolicy>,

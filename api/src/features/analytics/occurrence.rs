@@ -112,7 +112,13 @@ mod tests {
             visits: visits.iter().map(|[from, to]| Visit { from: minute(*from), to: minute(*to) }).collect(),
             activity: None,
         };
-        let held = HeldOccurrence { started_at: minute(0), ended_at: minute(5), people: 3, attended_ms: 0 };
+        let held = HeldOccurrence {
+            started_at: minute(0),
+            ended_at: minute(5),
+            people: 3,
+            attended_ms: 0,
+            is_preparation: false,
+        };
         let attendees = [attendee(&[[1, 5]]), attendee(&[[1, 2], [4, 5]]), attendee(&[[2, 3]])];
         let intervals = timeline(&held, &attendees, &[minute(1), minute(1), minute(5)], &[]);
         let figures: Vec<_> = intervals.iter().map(|one| (one.participants, one.messages)).collect();

@@ -11,11 +11,10 @@ pub(crate) fn read_at(fields: &mut Fields<'_>) -> Option<Timestamp> {
     fields.time("at")
 }
 
-/// The occurrence that was live at `at`, or the latest one. A preparation does not replace the date before it.
+/// The occurrence that was live at `at`, or the latest one.
 pub(crate) fn find(state: &State, meeting: MeetingId, at: Option<Timestamp>) -> Result<HeldOccurrence, Problem> {
     let is_meant = |one: &HeldOccurrence| at.is_none_or(|at| (one.started_at..=one.ended_at).contains(&at));
-    let meant = state.held_occurrences(meeting).into_iter().filter(is_meant);
-    meant.max_by_key(|one| !one.is_preparation).ok_or_else(|| match at {
+    state.held_occurrences(meeting).into_iter().rfind(is_meant).ok_or_else(|| match at {
         Some(_) => {
             let message = "no occurrence that has ended was live at `at`: GET …/held-occurrences lists their times";
             Problem::of_field(Code::NotFound, "at", "not_found", message)

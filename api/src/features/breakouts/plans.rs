@@ -22,7 +22,7 @@ use crate::http::revision::Consistency;
 
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct PlannedGroupList {
-    /// By date, and then in the order in which they were sent.
+    /// The groups of a date are in the order in which they were sent.
     groups: Vec<PlannedGroupView>,
 }
 
@@ -55,8 +55,8 @@ async fn list(request: ParticipantRequest, consistency: Consistency) -> Result<A
 }
 
 fn list_of(state: &State, meeting: MeetingId) -> PlannedGroupList {
-    let view = |(planned_for, group): (Timestamp, &PlannedGroup)| PlannedGroupView {
-        planned_for,
+    let view = |(date, group): (Timestamp, &PlannedGroup)| PlannedGroupView {
+        planned_for: state.moved_start(meeting, date),
         name: group.name.clone(),
         participants: group.members.clone(),
     };
@@ -65,13 +65,16 @@ fn list_of(state: &State, meeting: MeetingId) -> PlannedGroupList {
 
 async fn plan(request: ParticipantRequest, body: JsonObject) -> Result<MessageResponse, Problem> {
     let (date, groups) = body.read(read_plan)?;
+    let date = request.check(Action::UpdateMeeting).await?.ruled_start(request.id, date);
     let command = Command::Breakout(BreakoutCommand::Plan { meeting: request.id, date, groups });
     let (_, written) = request.write(Action::UpdateMeeting, command).await?;
     Ok(MessageResponse::new(written.revision, "Groups saved"))
 }
 
 async fn use_plan(request: ParticipantRequest, body: JsonObject) -> Result<MessageResponse, Problem> {
-    let command = Command::Breakout(BreakoutCommand::UsePlan { meeting: request.id, date: body.read(read_date)? });
+    let date = body.read(read_date)?;
+    let date = request.check(Action::ManageBreakoutRooms).await?.ruled_start(request.id, date);
+    let command = Command::Breakout(BreakoutCommand::UsePlan { meeting: request.id, date });
     let (_, written) = request.write(Action::ManageBreakoutRooms, command).await?;
     Ok(MessageResponse::new(written.revision, "Breakout rooms created"))
 }

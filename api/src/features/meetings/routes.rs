@@ -275,10 +275,13 @@ async fn try_update(
         Some(None) => Some(None),
         None => None,
     };
-    if let Some(webinar) = draft.webinar.filter(|webinar| webinar.registration != meeting.webinar.registration) {
-        let has_password = password_hash.as_ref().unwrap_or(&meeting.password_hash).is_some();
-        let guests_allowed = draft.guests_allowed.unwrap_or(meeting.guests_allowed);
-        create::check_registration(app, webinar.registration, guests_allowed, has_password)?;
+    let has_password = password_hash.as_ref().unwrap_or(&meeting.password_hash).is_some();
+    let guests_allowed = draft.guests_allowed.unwrap_or(meeting.guests_allowed);
+    let registration = draft.webinar.unwrap_or(meeting.webinar).registration;
+    if (registration, guests_allowed, has_password)
+        != (meeting.webinar.registration, meeting.guests_allowed, meeting.password_hash.is_some())
+    {
+        create::check_registration(app, registration, guests_allowed, has_password)?;
     }
     let (named, presenters) = (draft.co_hosts.take(), draft.presenters.take());
     let mut patch = patch(draft, meeting, password_hash);
@@ -310,6 +313,12 @@ async fn try_update(
             co_hosts::demote_others(app, requester, &state, meeting, named, Role::CoHost).await?;
         }
     }
+    // Those whom the update drops from the invitations could not be found afterwards.
+    if let Some(presenters) =
+        presenters.as_ref().filter(|_| expected.is_none_or(|expected| expected == meeting.revision))
+    {
+        co_hosts::demote_others(app, requester, &state, meeting, presenters, Role::Presenter).await?;
+    }
     let written = write(app, requester, &state, id, command).await;
     let (after, written) = written.map_err(|problem| {
         if problem.code == Code::PreconditionFailed {
@@ -317,13 +326,11 @@ async fn try_update(
         }
         problem.with_meeting_limit()
     })?;
-    let mut after =
+    let after =
         co_hosts::appoint(app, requester, after, id, named.as_deref().unwrap_or_default(), Role::CoHost).await?;
-    if let Some((presenters, meeting)) = presenters.as_ref().zip(after.meeting(id)) {
-        co_hosts::demote_others(app, requester, &after, meeting, presenters, Role::Presenter).await?;
-        after =
-            co_hosts::appoint(app, requester, app.directory().read_local(), id, presenters, Role::Presenter).await?;
-    }
+    let after =
+        co_hosts::appoint(app, requester, after, id, presenters.as_deref().unwrap_or_default(), Role::Presenter)
+            .await?;
     let revision = if named.is_some() || presenters.is_some() { after.revision() } else { written.revision };
     let (tag, response) = respond(app, &after, revision, id, request.sees_addresses(&after)).await?;
     Ok((tag, response.with_message("Meeting updated successfully")))

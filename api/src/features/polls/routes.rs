@@ -1,6 +1,6 @@
 //! `/api/meeting/:meeting_id/polls`: polls and their votes.
 
-use plenary_directory::model::{PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor};
+use plenary_directory::model::{PollContent, PollId, PollKind, PollOption, PollStatus, ResultsFor, Timestamp};
 use plenary_directory::state::{Command, ContentKind, POLL_OPTIONS_MAX, PollCommand, PollPatch, PollRejection, State};
 use plenary_protocol::PollInfo;
 use uuid::Uuid;
@@ -106,8 +106,9 @@ async fn read(
 }
 
 async fn create(request: ParticipantRequest, body: JsonObject) -> Result<Created<PollResponse>, Problem> {
-    let (content, open) = body.read(read_new)?;
+    let (mut content, open) = body.read(read_new)?;
     request.check(Action::ManageActivities).await?;
+    content.planned_for = ruled(&request, content.planned_for);
     let (meeting, poll) = (request.id, PollId::from_uuid(Uuid::now_v7()));
     let command = PollCommand::Create { meeting, poll, content: content.clone().into(), open };
     let explain = |problem: Problem| problem.with_cause(PollRejection::Invalid, || options_fault(&content));
@@ -122,8 +123,9 @@ async fn update(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<PollResponse, Problem> {
-    let patch = body.read_update(read_patch)?;
+    let mut patch = body.read_update(read_patch)?;
     check_manager(&request, id).await?;
+    patch.planned_for = patch.planned_for.map(|start| ruled(&request, start));
     let poll = id.ok_or(PollRejection::NotFound)?;
     let command = PollCommand::Update { meeting: request.id, poll, patch: patch.clone().into() };
     let cause =
@@ -187,6 +189,10 @@ fn respond(request: &ParticipantRequest, revision: u64, id: PollId) -> PollRespo
     let state = request.app.directory().read_local();
     let poll = state.poll(request.id, id).and_then(|poll| poll_info(&state, poll, &request.viewer(&state)));
     ApiResponse::new(revision, poll)
+}
+
+fn ruled(request: &ParticipantRequest, start: Option<Timestamp>) -> Option<Timestamp> {
+    start.map(|start| request.app.directory().read_local().ruled_start(request.id, start))
 }
 
 /// Reads a new poll, and whether it opens immediately.

@@ -32,8 +32,14 @@ pub(crate) fn changed_polls(changed: &BTreeMap<PollId, bool>, state: &State, vie
 }
 
 pub(crate) fn latest_polls(state: &State, viewer: &Viewer) -> PollList {
+    const DAY_MS: u64 = 24 * 60 * 60 * 1000;
     let mut latest: Vec<&Poll> = state.polls(viewer.meeting).filter(|poll| !is_earlier_poll(state, poll)).collect();
-    latest.sort_by_key(|poll| (poll.status != PollStatus::Open, Reverse(poll.id)));
+    // The drafts of a whole term don't fit, so those of the most distant dates are left out.
+    let distance = |poll: &Poll| {
+        let date = poll.content.planned_for.filter(|_| poll.status == PollStatus::Draft);
+        date.map_or(0, |at| state.moved_start(poll.meeting, at).millis().abs_diff(state.now().millis()) / DAY_MS)
+    };
+    latest.sort_by_key(|poll| (poll.status != PollStatus::Open, distance(poll), Reverse(poll.id)));
     let (mut polls, is_cut) = fitting(latest.into_iter().filter_map(|poll| poll_info(state, poll, viewer)));
     polls.sort_by(|one, other| one.id.cmp(&other.id));
     let has_earlier = viewer.is_host
@@ -79,7 +85,7 @@ pub(crate) fn past_poll_info(state: &State, poll: &Poll, viewer: &Viewer) -> Opt
             PollStatus::Closed => PollState::Closed,
         },
         opened_at: poll.opened_at.map(|at| at.to_string()),
-        planned_for: poll.content.planned_for.map(|at| at.to_string()),
+        planned_for: poll.content.planned_for.map(|at| state.moved_start(poll.meeting, at).to_string()),
         earlier: is_earlier_poll(state, poll),
         results: results(state, poll, viewer),
         voted: viewer.participant.is_some_and(|me| state.has_voted(poll, me)),

@@ -63,6 +63,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
         browser_language: profile.browser_language,
         timezone: profile.timezone,
         has_password,
+        cluster_version: state.cluster_version(),
         sends_mail: app.settings.sends_mails,
         policy,
     }

@@ -134,6 +134,7 @@ async fn create(
     let name = if annotates.is_some() { "" } else { name.as_deref().unwrap_or(DEFAULT_NAME) };
     let (name, creator, room) = (name.into(), me.map(|me| me.id), me.and_then(|me| me.room));
     let command = if has_slides {
+        let planned_for = planned_for.map(|at| state.ruled_start(meeting, at));
         WhiteboardCommand::CreateSlides { meeting, whiteboard, name, creator, room, planned_for }
     } else {
         WhiteboardCommand::Create { meeting, whiteboard, name, creator, annotates, is_shown, room }

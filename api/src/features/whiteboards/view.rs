@@ -1,5 +1,7 @@
 //! The JSON representation of whiteboards.
 
+use std::cell::LazyCell;
+
 use plenary_directory::model::{MeetingId, ParticipantId, Whiteboard};
 use plenary_directory::state::{State, Viewer, WHITEBOARD_ELEMENTS_MAX};
 use plenary_protocol::{SlideInfo, SlidesInfo, WhiteboardInfo};
@@ -20,7 +22,10 @@ pub(crate) fn whiteboards_of(state: &State, meeting: MeetingId, me: ParticipantI
     // A term's worksheets would make the list long, and each page turn sends it.
     let started_at = state.meeting(meeting).and_then(|record| record.started_at);
     let is_past = |one: &Whiteboard| one.source().is_some() && !one.is_shown && Some(one.created_at) < started_at;
-    let is_visible = |one: &&Whiteboard| is_enabled && !is_past(one) && is_visible_in_call(state, one, me);
+    let (now, ever) =
+        (Viewer::of_live_occurrence(state, meeting, me), LazyCell::new(|| Viewer::attendee(state, meeting, Some(me))));
+    let is_visible =
+        |one: &&Whiteboard| is_enabled && !is_past(one) && (now.sees(state, *one) || ever.sees(state, *one));
     state.whiteboards(meeting).filter(is_visible).map(|one| whiteboard_info(state, one, Some(me), false)).collect()
 }
 
@@ -34,7 +39,7 @@ pub(crate) fn whiteboard_info(
     let is_visible = |page: &Page<'_>| state.is_page_visible_to(whiteboard, page.number, reader, is_host);
     let current = Page::current(state, whiteboard).filter(is_visible);
     WhiteboardInfo {
-        planned_for: whiteboard.planned_for.map(|at| at.to_string()),
+        planned_for: whiteboard.planned_for.map(|at| state.moved_start(whiteboard.meeting, at).to_string()),
         id: whiteboard.id.to_string(),
         name: whiteboard.name.clone(),
         created_by: whiteboard.creator.map(|creator| creator.to_string()),

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use axum::body::Body;
-use plenary_directory::model::{MeetingId, Permission, PrivateChat, Right};
+use plenary_directory::model::{BreakoutPermissions, MeetingId, Permission, PrivateChat, Right};
 use plenary_directory::state::{GuestPolicy, NewMeeting, RoomSettings};
 use quick_xml::escape::unescape;
 use uuid::Uuid;
@@ -174,6 +174,7 @@ fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> 
 /// Platforms know no questions, so a host who turns off the chat there expects that attendees can't write at all.
 fn deny_free_text(call: &Call, meeting: &mut NewMeeting) {
     meeting.denied.extend(FREE_TEXT);
+    meeting.breakout_permissions = BreakoutPermissions::default();
     if call.state.cluster_version() < ASK_PERMISSION_SINCE {
         meeting.features.questions_disabled |= meeting.denied.remove(&Permission::Ask);
     }

@@ -1,7 +1,7 @@
 //! The backstage: attendees wait, and never get anything of it.
 
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::ParticipantStatus;
+use plenary_directory::model::{ParticipantStatus, Role};
 use serde_json::{Value, json};
 
 use crate::support::campus::text;
@@ -113,6 +113,10 @@ async fn nothing_is_recorded_backstage_and_going_live_starts_the_automatic_recor
         lesson.host("POST", "/go-live", json!({})).await;
         assert_eq!((recordings(), streamable()), (1, true));
     }
+    let kim = lesson.record(&lesson.enter("kim").await);
+    let state = lesson.server.world.directory.read_local();
+    let recording = state.recordings(kim.meeting).next().expect("a recording");
+    assert!(state.periods_of(&kim).cover(recording.started_at, None), "attendees get the recording");
 }
 
 #[tokio::test]
@@ -127,4 +131,28 @@ async fn a_new_role_takes_a_person_backstage_or_out_of_it() {
     assert_eq!(kim.push("settings").await["backstage"], true);
     lesson.host("PATCH", &format!("/participants/{id}/role"), json!({"new_role": "attendee"})).await;
     assert_eq!(lesson.record(&id).status, ParticipantStatus::Waiting);
+}
+
+#[tokio::test]
+async fn the_worksheets_of_a_rehearsal_are_deleted() {
+    let (lesson, deck) = rehearsed().await;
+    lesson.host("PATCH", "", json!({"features": {"breakout_rooms_enabled": true}})).await;
+    lesson.host("PATCH", &deck, json!({"page": 2})).await;
+    lesson.host("POST", "/breakout-rooms", json!({"rooms": ["One"]})).await;
+    for open in [true, false] {
+        lesson.host("PATCH", "/breakout-rooms", json!({"open": open})).await;
+    }
+    let has_worksheet =
+        async || lesson.host("GET", "/whiteboards", Value::Null).await.to_string().contains("worksheet");
+    assert!(has_worksheet().await);
+    lesson.host("POST", "/go-live", json!({})).await;
+    assert!(!has_worksheet().await);
+}
+
+#[tokio::test]
+async fn a_panellist_who_is_no_longer_invited_loses_the_role() {
+    let (lesson, _) = rehearsed().await;
+    let pat = text(&lesson.join("pat").await["participant_id"]);
+    lesson.host("PATCH", "", json!({"participants": ["kim"], "presenters": []})).await;
+    assert_eq!(lesson.record(&pat).role, Role::Attendee);
 }

@@ -42,17 +42,16 @@ export function withDetails(message: string, details: string): string {
   return details === '' ? message : text.withDetails(message, details.replaceAll('`', ''));
 }
 
-/** Names a limit that was reached, and the way on. */
-function limitMessage({ name, max }: NonNullable<Coded['limit']>): string {
-  if (name.endsWith('_per_date')) return text.limits.date(max);
-  if (name.endsWith('_per_series') || name === 'recordings') return text.limits.series(max);
-  return name === 'registrations' ? text.limits.full(max) : text.limits.other(max);
+/** Names a limit that was reached, and the way on. For rare limits, the server's message does that. */
+function limitMessage({ name, max }: NonNullable<Coded['limit']>, message: string): string {
+  const known = (text.limits as Partial<Record<string, (max: number) => string>>)[name];
+  return known?.(max) ?? withDetails(text.limits.other(max), message);
 }
 
 /** The message for an error. */
 export function errorMessage(error: unknown): string {
   const { code = '', message, limit } = error as Coded;
-  if (limit !== undefined) return limitMessage(limit);
+  if (limit !== undefined) return limitMessage(limit, message);
   if (code === 'removed' && message.startsWith(REMOVED_BECAUSE))
     return text.removedBecause(message.slice(REMOVED_BECAUSE.length));
   const known = MESSAGES[code];

@@ -67,11 +67,11 @@ export const enErrors = {
 
   /** The message for an error without a text of its own. */
   limits: {
-    date: (max: number) => `One date can have up to ${number(max)} of these. Delete one, or choose another date.`,
-    series: (max: number) =>
-      `One series can have up to ${number(max)} of these. Delete old ones, or start a new series.`,
-    full: (max: number) => `All ${number(max)} places are taken. Ask the host for an invitation.`,
-    other: (max: number) => `The limit of ${number(max)} is reached. Remove one before you add another.`,
+    whiteboards_per_date: (max: number) =>
+      `A meeting can have ${number(max)} PDFs and whiteboards on each date. Delete one first.`,
+    polls_per_date: (max: number) => `A meeting can have ${number(max)} polls on each date. Delete one first.`,
+    registrations: (max: number) => `All ${number(max)} places are taken. Ask the host for an invitation.`,
+    other: (max: number) => `The limit of ${number(max)} is reached.`,
   },
   unknownError: 'Something went wrong. Try again.',
 

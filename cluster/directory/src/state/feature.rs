@@ -45,7 +45,7 @@ pub(crate) struct Hooks {
     pub(crate) erase_user: fn(&mut State, &TenantId, &UserId),
     /// Applies a tenant's new policy to the feature's rows.
     pub(crate) policy_changed: fn(&mut State, &TenantId),
-    /// Follows the end of an occurrence, when the meeting has its new status.
+    /// Follows the end of an occurrence, when the meeting has its new status, and the start of its dormancy.
     pub(crate) ended: fn(&mut State, MeetingId),
     /// The commands that are due at a time. The leader asks several times a second, so this has to use an index.
     pub(crate) due: fn(&State, Timestamp) -> Vec<Command>,

@@ -35,11 +35,15 @@
 
   /** The height of a row, in rem. */
   const ROW_HEIGHT = 3.25;
+  /** The roster of a large meeting can lag a second behind a search. */
+  const ANSWER_MS = 1500;
 
   let search = $state('');
   let hasScrolled = $state(false);
   /** How many pages of matches the node is asked for. */
   let pages = $state(1);
+  /** The search whose matches have had time to arrive. */
+  let awaited = $state('');
   const requests = new Requests();
   const people = $derived(peopleOf(roster.participants, (member) => roster.nameOf(member), search, roster.hands));
   const onStage = $derived(webinar.hasStage ? people.all.filter((one) => !webinar.isInAudience(one)) : []);
@@ -64,6 +68,11 @@
     void requests.run(hasFloor === true ? hostControls.mute([id]) : hostControls.askToUnmute([id]));
   }
 
+  $effect(() => {
+    const text = search;
+    const timer = setTimeout(() => (awaited = text), ANSWER_MS);
+    return () => clearTimeout(timer);
+  });
   // The list is sorted by name, so any row can be missing from a part of the roster.
   $effect(() => (hasScrolled && search === '' ? roster.demand.need() : undefined));
   $effect(() => (search === '' ? undefined : roster.demand.search(search, pages * ROSTER_LIMIT)));
@@ -140,7 +149,9 @@
           {peopleText.more}
         </button>
       {/if}
-      {#if people.all.length === 0}<p class="quiet" role="status">{peopleText.nobodyFound}</p>{/if}
+      {#if people.all.length === 0 && (!roster.isPartial || awaited === search)}<p class="quiet" role="status">
+          {peopleText.nobodyFound}
+        </p>{/if}
     </Section>
   {/if}
   {#if isHost && moderation.blocked.length > 0}<BlockedPeople {moderation} {roster} />{/if}

@@ -12,13 +12,14 @@
   import SearchField from '../../portal/SearchField.svelte';
   import DayGroups from './DayGroups.svelte';
   import { agendaText as words } from './en-portal';
+  import { withoutOthersPreparations } from './past-page';
   import PastRow from './PastRow.svelte';
 
   const query = new Query();
   const q = $derived(query.get('q'));
 
   function search(agenda: Agenda, filter: PastOptions): Paged<PastOccurrence> {
-    return new Paged((cursor) => agenda.past({ ...filter, cursor }));
+    return new Paged((cursor) => agenda.past({ ...filter, cursor }).then(withoutOthersPreparations));
   }
 </script>
 

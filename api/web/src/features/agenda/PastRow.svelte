@@ -28,7 +28,7 @@
 {#snippet times()}<Times {start} {end} />{/snippet}
 
 <Row
-  title={meeting.meeting_name}
+  title={occurrence.is_preparation ? words.past.preparation(meeting.meeting_name) : meeting.meeting_name}
   href={recap}
   facts={when === undefined ? [length, count !== null && words.people(count), hostOf(meeting)] : [when, length]}
   lead={when === undefined ? times : undefined}

@@ -67,6 +67,7 @@ export const agendaText = translated('agenda', {
     emptyHint: 'After a meeting has ended, its recap appears here.',
     recording: 'Recording',
     recordings: (count: number) => `${number(count)} recordings`,
+    preparation: (title: string) => `${title} (preparation)`,
     recordingOf: (label: string, name: string) => `${label} of ${name}`,
   },
   recordings: {

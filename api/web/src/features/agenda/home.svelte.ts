@@ -2,6 +2,7 @@
 import type { Agenda, AgendaEntry, ListedRecording, LiveMeeting, PastOccurrence } from '@plenary/client';
 
 import { Paged } from '../../portal/paged.svelte';
+import { withoutOthersPreparations } from './past-page';
 
 /** The first page is short, because phones show the personal room and the recordings below it. */
 const UPCOMING_LIMIT = 5;
@@ -26,7 +27,10 @@ export class HomeLists {
       // The others are listed as live or as past meetings.
       return { ...page, items: page.items.filter(({ status }) => status === 'scheduled') };
     });
-    this.past = new Paged(async () => ({ ...(await agenda.past({ limit: RECENT_LIMIT })), next: undefined }));
+    this.past = new Paged(async () => ({
+      ...withoutOthersPreparations(await agenda.past({ limit: RECENT_LIMIT })),
+      next: undefined,
+    }));
     this.recordings = new Paged(async () => ({
       ...(await agenda.recordings({ limit: RECENT_LIMIT, compose: false })),
       next: undefined,

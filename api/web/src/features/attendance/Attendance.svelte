@@ -27,6 +27,7 @@
   let totals = $state.raw<AttendanceList | undefined>();
 
   let search = $state('');
+  let isByTime = $state(false);
 
   function listOf(status: 'attended' | 'absent'): Paged<PersonAttendance> {
     const read = async (cursor: string | undefined, limit = PAGE): Promise<Page<PersonAttendance>> => {
@@ -34,10 +35,13 @@
       totals = page;
       return { items: page.people, next: page.next };
     };
-    let everyone: Promise<PersonAttendance[]> | undefined;
+    let everyone: PersonAttendance[] | undefined;
     return new Paged(async (cursor) => {
-      if (untrack(() => search) === '') return read(cursor);
-      const all = await (everyone ??= readAll((next) => read(next, 10 * PAGE)));
+      if (untrack(() => search === '' && !isByTime)) return read(cursor);
+      everyone ??= await readAll((next) => read(next, 10 * PAGE));
+      const all = isByTime
+        ? everyone.toSorted((one, other) => other.attended_seconds - one.attended_seconds)
+        : everyone;
       const [found, from] = [all.filter((one) => matches(one, search)), Number(cursor ?? 0)];
       return {
         items: found.slice(from, from + PAGE),
@@ -97,7 +101,21 @@
       save={() => download('joins.csv', 'visits')}
     />
   {/snippet}
-  <SearchField label={words.search} value={search} onsearch={find} />
+  <div class="wrap-row">
+    <SearchField label={words.search} value={search} onsearch={find} />
+    <label class="flex-row">
+      {words.series.order}
+      <select
+        class="text-input"
+        bind:value={isByTime}
+        data-testid="attendance-order"
+        onchange={() => void attended.reload()}
+      >
+        <option value={false}>{words.series.orders.name}</option>
+        <option value={true}>{words.series.orders.attended}</option>
+      </select>
+    </label>
+  </div>
   <PagedTable
     list={attended}
     label={words.title}
@@ -148,6 +166,10 @@
 {/if}
 
 <style>
+  select {
+    inline-size: auto;
+  }
+
   .person {
     gap: 0.7rem;
     overflow-wrap: anywhere;

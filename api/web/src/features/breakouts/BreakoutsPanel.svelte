@@ -8,6 +8,7 @@
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import NewRooms from './NewRooms.svelte';
+  import PreparedGroups from './PreparedGroups.svelte';
   import RoomBoard from './RoomBoard.svelte';
   import RoomControls from './RoomControls.svelte';
   import RoomList from './RoomList.svelte';
@@ -25,6 +26,7 @@
 </script>
 
 <div class="one-column" role="group" aria-label={breakoutsText.title}>
+  {#if canModerate(roster.self) && !breakouts.isOpen}<PreparedGroups {breakouts} />{/if}
   {#if !canModerate(roster.self)}
     <RoomList {breakouts} {roster} {onentered} />
   {:else if breakouts.rooms.length === 0}

@@ -1,10 +1,6 @@
 <script lang="ts">
   // The form in which hosts create the first breakout rooms.
-  import type { PlannedGroup } from '@plenary/client';
-
-  import { ignoreFailedRequest } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { dayOf, todayFirst } from '../preparation/today';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import { roomPanelText } from './en-live';
@@ -23,14 +19,6 @@
   // svelte-ignore state_referenced_locally
   let count = $state<number | null>(breakouts.suggestedCount());
   let how = $state<How>('random');
-
-  /** The groups that were prepared for the date nearest to now. */
-  let prepared = $state.raw<readonly PlannedGroup[]>([]);
-  // svelte-ignore state_referenced_locally
-  breakouts.client.planned().then((groups) => {
-    const date = groups.toSorted(todayFirst)[0]?.planned_for;
-    prepared = groups.filter(({ planned_for: own }) => own === date);
-  }, ignoreFailedRequest);
 
   async function create(): Promise<void> {
     const { client } = breakouts;
@@ -51,17 +39,6 @@
   }}
 >
   <p class="quiet">{words.intro}</p>
-  {#if prepared[0]}
-    {@const { planned_for: date } = prepared[0]}
-    <button
-      type="button"
-      class="button"
-      data-testid="use-groups"
-      onclick={() => void requests.create(() => breakouts.client.usePlanned(date))}
-    >
-      {words.usePrepared(prepared.length, dayOf(date))}
-    </button>
-  {/if}
   <label class="field">
     <span>{words.count}</span>
     <input type="number" min="1" max={MAX_ROOMS} required bind:value={count} data-testid="room-count" />
@@ -73,5 +50,5 @@
     </select>
   </label>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-  <button class="button" class:plain={prepared.length > 0} data-testid="create-rooms">{words.create}</button>
+  <button class="button" data-testid="create-rooms">{words.create}</button>
 </form>

@@ -100,7 +100,7 @@
   function resultOf(room: string | undefined): string | undefined {
     if (room === undefined || breakouts.isOpen) return undefined;
     const own = whiteboards.list.filter((one) => one.room === room && one.annotates === undefined);
-    return (own.find(({ shown }) => shown) ?? own.at(-1))?.id;
+    return (own.find(({ shown }) => shown) ?? own.findLast(({ slides }) => slides?.worksheet))?.id;
   }
 
   async function show(result: string): Promise<void> {

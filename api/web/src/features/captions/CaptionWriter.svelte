@@ -39,7 +39,7 @@
     if (line.trim() === '') begun = undefined;
     else
       begun ??= {
-        participant: roster.speakers.find((id) => id !== roster.selfId) ?? roster.speakers[0],
+        participant: roster.heard.find((id) => id !== roster.selfId) ?? roster.heard[0],
         since: Date.now(),
       };
     if (line.trim() !== '') interim.push(line.trim());

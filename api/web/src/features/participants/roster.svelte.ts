@@ -34,11 +34,11 @@ export class Roster {
   count = $state(0);
   isPartial = $state(false);
   readonly demand: RosterDemand;
-  #heard = $state.raw<string[]>([]);
+  heard = $state.raw<string[]>([]);
   /** The ids of those who type real-time text now. */
   typists = $state.raw<readonly string[]>([]);
   /** The ids of the active speakers, loudest first, and then of the typists. */
-  readonly speakers = $derived([...this.#heard, ...this.typists.filter((id) => !this.#heard.includes(id))]);
+  readonly speakers = $derived([...this.heard, ...this.typists.filter((id) => !this.heard.includes(id))]);
   weakConnections = $state.raw(NONE_WEAK);
   /** The number of viewers, who are not participants. */
   audience = $state(0);
@@ -58,7 +58,7 @@ export class Roster {
     meeting.on('joined', ({ participant, time }) => {
       this.#clockOffsetMs = time === undefined ? 0 : Date.parse(time) - Date.now();
       this.selfId = participant;
-      this.#heard = [];
+      this.heard = [];
       this.audience = 0;
     });
     meeting.on('participants', (participants) => {
@@ -67,7 +67,7 @@ export class Roster {
       this.count = meeting.participantCount;
       this.isPartial = meeting.isRosterPartial;
     });
-    meeting.on('speakers', ({ speakers }) => (this.#heard = speakers));
+    meeting.on('speakers', ({ speakers }) => (this.heard = speakers));
     meeting.on('weakConnections', (weak) => (this.weakConnections = weak));
     meeting.on('audience', ({ size }) => (this.audience = size));
   }

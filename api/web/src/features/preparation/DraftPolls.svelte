@@ -18,7 +18,9 @@
   const { api, meeting } = $derived(prepared);
   const requests = new Requests();
   const translated = translateGroups({ pollPanel: pollPanelText });
-  let editing = $state.raw<PollDraftState | undefined>();
+  const editing = $derived(prepared.polls.get(date));
+  const edit = (poll: PollDraftState): void => void prepared.polls.set(date, poll);
+  const close = (): void => void prepared.polls.delete(date);
 
   async function save({ draft, content }: PollDraftState): Promise<void> {
     const planned = { ...content, status: 'draft', ...(date !== undefined && { planned_for: date }) };
@@ -27,7 +29,7 @@
         ? api.inMeeting(meeting, 'POST', 'polls', planned)
         : api.inMeeting(meeting, 'PATCH', `polls/${draft}`, content),
     );
-    editing = undefined;
+    close();
   }
 
   const remove = (id: string): void =>
@@ -44,7 +46,7 @@
             icon="edit"
             size={18}
             label={words.about(words.edit, poll.question)}
-            onclick={() => (editing = new PollDraftState(poll, poll.id))}
+            onclick={() => edit(new PollDraftState(poll, poll.id))}
           />
           <IconButton
             icon="delete"
@@ -60,7 +62,7 @@
     {@const poll = editing}
     <Loaded promise={translated}>
       {#snippet children()}
-        <PollForm {poll} canStart={false} onsave={() => save(poll)} oncancel={() => (editing = undefined)} />
+        <PollForm {poll} canStart={false} onsave={() => save(poll)} oncancel={close} />
       {/snippet}
     </Loaded>
   {:else}
@@ -69,7 +71,7 @@
         type="button"
         class="button plain small"
         data-testid="add-poll"
-        onclick={() => (editing = new PollDraftState())}
+        onclick={() => edit(new PollDraftState())}
       >
         {words.addPoll}
       </button>

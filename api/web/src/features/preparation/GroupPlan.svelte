@@ -1,6 +1,7 @@
 <script lang="ts">
   // The groups of a date, into which a host sorts the invited attendees.
   import type { Invitee, PlannedGroup } from '@plenary/client';
+  import { untrack } from 'svelte';
 
   import Card from '../../portal/Card.svelte';
   import { Requests } from '../../rest/requests.svelte';
@@ -10,27 +11,31 @@
   interface Props {
     prepared: Prepared;
     groups: readonly PlannedGroup[];
-    invitees: readonly Invitee[];
     date: string;
   }
 
-  let { prepared, groups, invitees, date }: Props = $props();
+  let { prepared, groups, date }: Props = $props();
 
   /** The server's limit on the number of rooms. */
   const MAX_GROUPS = 100;
 
   const { api, meeting } = $derived(prepared);
-  const people = $derived(invitees.filter(({ role }) => role === 'attendee'));
+  const people = $derived(prepared.invitees.filter(({ role }) => role === 'attendee'));
   const requests = new Requests();
-  // svelte-ignore state_referenced_locally
-  let count = $state<number | null>(groups.length);
-  /** The position of each person's group, by their `id`; -1 for none. */
-  // svelte-ignore state_referenced_locally
-  let places = $state(Object.fromEntries(people.map((one) => [one.id, placeOf(one)])));
+  const plan = $state(
+    untrack(
+      () =>
+        prepared.plans.get(date) ?? {
+          count: groups.length,
+          places: Object.fromEntries(people.map((one) => [one.id, placeOf(one)])),
+        },
+    ),
+  );
+  untrack(() => prepared.plans.set(date, plan));
   let isSaved = $state(false);
   const names = $derived(
     Array.from(
-      { length: Math.min(count ?? 0, MAX_GROUPS) },
+      { length: Math.min(plan.count ?? 0, MAX_GROUPS) },
       (_, place) => groups[place]?.name ?? words.group(place + 1),
     ),
   );
@@ -41,30 +46,31 @@
 
   function shuffle(): void {
     const order = people.map(({ id }) => ({ id, key: Math.random() })).sort((one, other) => one.key - other.key);
-    places = Object.fromEntries(order.map(({ id }, position) => [id, position % names.length]));
+    plan.places = Object.fromEntries(order.map(({ id }, position) => [id, position % names.length]));
     isSaved = false;
   }
 
   /** The invitees with a participant id for everyone in a group. Those who have never come get one now. */
   async function withRecords(): Promise<readonly Invitee[]> {
     const unknown = people.filter(
-      ({ id, participant_id: own }) => own == null && names[places[id] ?? -1] !== undefined,
+      ({ id, participant_id: own }) => own == null && names[plan.places[id] ?? -1] !== undefined,
     );
     if (unknown.length === 0) return people;
     const participants = unknown.map(({ id }) => id);
     await api.inMeeting(meeting, 'POST', 'participants', { participants, send_invitation: false });
-    return (await api.inMeeting(meeting, 'GET', 'invitees')).invitees;
+    prepared.invitees = (await api.inMeeting(meeting, 'GET', 'invitees')).invitees;
+    return people;
   }
 
   async function save(): Promise<void> {
     const known = await withRecords();
     const membersOf = (place: number): string[] =>
-      known.flatMap((one) => (places[one.id] === place ? (one.participant_id ?? []) : []));
-    const plan = {
+      known.flatMap((one) => (plan.places[one.id] === place ? (one.participant_id ?? []) : []));
+    const body = {
       planned_for: groups[0]?.planned_for ?? date,
       groups: names.map((name, place) => ({ name, participants: membersOf(place) })),
     };
-    await prepared.change(api.inMeeting(meeting, 'PUT', 'planned-groups', plan));
+    await prepared.change(api.inMeeting(meeting, 'PUT', 'planned-groups', body));
     isSaved = true;
   }
 
@@ -78,7 +84,14 @@
   <form class="stack" onsubmit={submit} oninput={() => (isSaved = false)}>
     <label class="field">
       <span>{words.count}</span>
-      <input class="text-input" type="number" min="0" max={MAX_GROUPS} bind:value={count} data-testid="group-count" />
+      <input
+        class="text-input"
+        type="number"
+        min="0"
+        max={MAX_GROUPS}
+        bind:value={plan.count}
+        data-testid="group-count"
+      />
     </label>
     {#if names.length > 0 && people.length > 0}
       <ul class="bare-list">
@@ -89,7 +102,7 @@
             <select
               class="text-input"
               aria-label={words.groupOf(name)}
-              bind:value={places[person.id]}
+              bind:value={plan.places[person.id]}
               data-testid="group-of"
             >
               <option value={-1}>{words.noGroup}</option>

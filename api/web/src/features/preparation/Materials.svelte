@@ -1,6 +1,6 @@
 <script lang="ts">
   // The slides, polls and groups of one date. Without `date`, those that are for no date in particular.
-  import type { Invitee, PlannedMeeting } from '@plenary/client';
+  import type { PlannedMeeting } from '@plenary/client';
 
   import { Requests } from '../../rest/requests.svelte';
   import SlidesCard from '../slides/SlidesCard.svelte';
@@ -12,11 +12,10 @@
     prepared: Prepared;
     materials: Materials;
     features: PlannedMeeting['features'];
-    invitees: readonly Invitee[];
     date?: string;
   }
 
-  let { prepared, materials, features, invitees, date }: Props = $props();
+  let { prepared, materials, features, date }: Props = $props();
 
   const requests = new Requests();
   const dated = $derived(date === undefined ? {} : { date });
@@ -33,6 +32,6 @@
 {/if}
 <DraftPolls {prepared} polls={materials.polls} {...dated} />
 {#if date !== undefined && features.breakout_rooms_enabled}
-  <GroupPlan {prepared} groups={materials.groups} {invitees} {date} />
+  <GroupPlan {prepared} groups={materials.groups} {date} />
 {/if}
 {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}

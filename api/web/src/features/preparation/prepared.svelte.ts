@@ -1,5 +1,14 @@
 // What hosts have prepared for the dates of a meeting.
-import type { Api, PlannedGroup, PollInfo, WhiteboardInfo } from '@plenary/client';
+import type { Api, Invitee, PlannedGroup, PollInfo, WhiteboardInfo } from '@plenary/client';
+import { SvelteMap } from 'svelte/reactivity';
+
+import type { PollDraftState } from '../polls/poll-draft.svelte';
+
+/** The number of groups, and the position of each invitee's group by their `id`; -1 for none. */
+export interface Plan {
+  count: number | null;
+  places: Record<string, number>;
+}
 
 export interface Materials {
   decks: readonly WhiteboardInfo[];
@@ -8,12 +17,19 @@ export interface Materials {
 }
 
 export class Prepared {
+  invitees: readonly Invitee[];
+  /** What is not saved yet, by date. It outlasts the dialog. */
+  readonly polls = new SvelteMap<string | undefined, PollDraftState>();
+  readonly plans = new SvelteMap<string, Plan>();
   #all = $state.raw<Materials>({ decks: [], polls: [], groups: [] });
 
   constructor(
     readonly api: Api,
     readonly meeting: string,
-  ) {}
+    invitees: readonly Invitee[],
+  ) {
+    this.invitees = $state.raw(invitees);
+  }
 
   async load(): Promise<void> {
     const { api, meeting } = this;

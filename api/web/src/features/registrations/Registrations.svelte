@@ -9,6 +9,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import { folded } from '../../search/folding';
   import { portalText } from '../../text/portal';
+  import { keepFocus } from '../../ui/keep-focus';
   import { saveFile } from '../../ui/save-file';
   import { exportQuery } from '../../ui/table-options';
   import { registrationsText as words } from './en-portal';
@@ -22,6 +23,8 @@
   let all = $state.raw<readonly Registration[] | undefined>();
   let search = $state('');
   let room = $state(STEP);
+  /** The outcome of the last decision, for screen readers. */
+  let decided = $state('');
   const having = (status: Registration['status']): Registration[] => (all ?? []).filter((one) => one.status === status);
   const pending = $derived(having('pending'));
   const found = $derived(
@@ -48,6 +51,10 @@
         const emails = people.slice(first, first + STEP).map(({ email }) => email);
         await api.inMeeting(meeting.id, 'PATCH', 'registrations', { emails, status });
       }
+      decided = words.about(
+        words.statuses[status],
+        people.length === 1 ? (people[0]?.name ?? '') : String(people.length),
+      );
     } finally {
       await load();
     }
@@ -77,61 +84,64 @@
   {/if}
 {/snippet}
 
-<Card
-  title={words.title}
-  description={all === undefined
-    ? ''
-    : all.length === 0
-      ? words.none
-      : words.totals(having('approved').length, pending.length, came)}
-  testid="registrations"
->
-  {#snippet actions()}
-    {#if pending.length > 1}
-      <button
-        type="button"
-        class="button small"
-        data-testid="approve-all"
-        onclick={() => void requests.run(decide(pending, 'approved'))}
-      >
-        {words.approveAll}
+{#if (meeting.webinar?.registration ?? 'off') !== 'off' || all?.length}
+  <Card
+    title={words.title}
+    description={all === undefined
+      ? ''
+      : all.length === 0
+        ? words.none
+        : words.totals(having('approved').length, pending.length, came)}
+    testid="registrations"
+  >
+    {#snippet actions()}
+      {#if pending.length > 1}
+        <button
+          type="button"
+          class="button small"
+          data-testid="approve-all"
+          onclick={() => void requests.run(decide(pending, 'approved'))}
+        >
+          {words.approveAll}
+        </button>
+      {/if}
+      {#if all?.length}<DownloadButton
+          label={portalText.portal.downloadCsv}
+          testid="download-registrations"
+          save={download}
+        />{/if}
+    {/snippet}
+    {#if all !== undefined && all.length > 10}<SearchField
+        label={words.search}
+        value={search}
+        onsearch={(text) => (search = text)}
+      />{/if}
+    <p class="visually-hidden" role="status">{decided}</p>
+    <ul class="bare-list stack" {@attach keepFocus}>
+      {#each found.slice(0, room) as one (one.email)}
+        <li class="wrap-row" data-testid="registrant">
+          <div class="flex-fill wrap-text">
+            <bdi>{one.name}</bdi>
+            <span class="badge" class:good={one.joined_at !== null} class:warn={one.status === 'pending'}>
+              {one.joined_at === null ? words.statuses[one.status] : words.came}
+            </span>
+            <small class="quiet" dir="ltr">{one.email}</small>
+          </div>
+          <div class="control-row">
+            {@render decision(one, 'approved', words.approve)}
+            {@render decision(one, 'declined', words.decline)}
+          </div>
+        </li>
+      {/each}
+    </ul>
+    {#if found.length > room}
+      <button type="button" class="button plain small" onclick={() => (room += STEP)}>
+        {portalText.portal.showMore}
       </button>
     {/if}
-    {#if all?.length}<DownloadButton
-        label={portalText.portal.downloadCsv}
-        testid="download-registrations"
-        save={download}
-      />{/if}
-  {/snippet}
-  {#if all !== undefined && all.length > 10}<SearchField
-      label={words.search}
-      value={search}
-      onsearch={(text) => (search = text)}
-    />{/if}
-  <ul class="bare-list stack">
-    {#each found.slice(0, room) as one (one.email)}
-      <li class="wrap-row" data-testid="registrant">
-        <div class="flex-fill wrap-text">
-          <bdi>{one.name}</bdi>
-          <span class="badge" class:good={one.joined_at !== null} class:warn={one.status === 'pending'}>
-            {one.joined_at === null ? words.statuses[one.status] : words.came}
-          </span>
-          <small class="quiet" dir="ltr">{one.email}</small>
-        </div>
-        <div class="control-row">
-          {@render decision(one, 'approved', words.approve)}
-          {@render decision(one, 'declined', words.decline)}
-        </div>
-      </li>
-    {/each}
-  </ul>
-  {#if found.length > room}
-    <button type="button" class="button plain small" onclick={() => (room += STEP)}>
-      {portalText.portal.showMore}
-    </button>
-  {/if}
-  {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
-</Card>
+    {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
+  </Card>
+{/if}
 
 <style>
   small {

@@ -15,6 +15,7 @@
   // A saved webinar has no waiting room because of its kind. As a meeting, it must not let everyone with the link speak.
   const isOpenWebinar = kindOf(form.denied) === 'webinar' && form.waitingRoom === 'off' && form.allowsGuests;
   const usual = isOpenWebinar ? 'uninvited' : form.waitingRoom;
+  const first = { kind: kindOf(form.denied), webinar: { ...form.webinar } };
   const chosen = $derived(kindOf(form.denied));
   const options = $derived(
     KINDS.map((value) => {
@@ -23,6 +24,12 @@
     }),
   );
 
+  /** Passing through other kinds must not change the settings of a saved webinar. */
+  function choose(kind: Kind): void {
+    Object.assign(form, withKind(form, kind, policy, usual));
+    if (kind === first.kind) form.webinar = { ...first.webinar, registration: form.webinar.registration };
+  }
+
   function obstacleTo(kind: Kind): string | undefined {
     if (!permitsKind(policy, kind)) return policiesText.limited;
     // Choosing a kind must not turn the encryption off unnoticed.
@@ -30,10 +37,4 @@
   }
 </script>
 
-<RadioCards
-  name="kind"
-  label={words.title}
-  {options}
-  {chosen}
-  onchoose={(kind) => Object.assign(form, withKind(form, kind, policy, usual))}
-/>
+<RadioCards name="kind" label={words.title} {options} {chosen} onchoose={choose} />

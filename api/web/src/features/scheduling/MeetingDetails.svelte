@@ -62,16 +62,16 @@
   const requests = new Requests(schedulingError);
 
   // svelte-ignore state_referenced_locally
-  const prepared = new Prepared(api, details.meeting.id);
+  const prepared = new Prepared(api, details.meeting.id, details.list.invitees);
   // svelte-ignore state_referenced_locally
   if (details.canEdit) void requests.run(prepared.load());
   /** What the rows of the dates don't show, apart from the later dates that they don't list yet. */
   const undated = $derived(
     prepared.where((date) => {
-      const [starts, moved] = [details.upcoming.map(({ id }) => id), meeting.recurrence?.moved];
-      if (date === undefined || moved === undefined) return true;
+      const starts = details.upcoming.map(({ id }) => id);
+      if (date === undefined || !meeting.recurrence) return true;
       const isLater = details.hasMore && Date.parse(date) > Date.parse(starts.at(-1) ?? '');
-      return !isLater && !starts.some((start) => isPlannedFor(date, start, starts, moved));
+      return !isLater && !starts.some((start) => isPlannedFor(date, start, starts));
     }),
   );
 
@@ -189,10 +189,10 @@
     </Card>
     {#if meeting.e2ee && !hasEnded}
       <SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
-    {#if details.canEdit && (meeting.webinar?.registration ?? 'off') !== 'off'}<Registrations {api} {meeting} />{/if}
+    {#if details.canEdit}<Registrations {api} {meeting} />{/if}
     {#if meeting.recurrence}<Occurrences {details} {prepared} {sendsMail} recurrence={meeting.recurrence} />{/if}
     {#if details.canEdit && !hasEnded}
-      <Materials {prepared} materials={undated} features={meeting.features} invitees={details.list.invitees} />
+      <Materials {prepared} materials={undated} features={meeting.features} />
     {/if}
   </div>
   <Invitees

@@ -18,7 +18,7 @@
   import InviteeFields from './InviteeFields.svelte';
   import { noteSaved } from './just-saved';
   import KindFields from './KindFields.svelte';
-  import { withEncryption } from './kinds';
+  import { webinarOf, withEncryption } from './kinds';
   import TimeFields from './TimeFields.svelte';
   import WebinarFields from './WebinarFields.svelte';
 
@@ -49,6 +49,16 @@
   let error = $state('');
   let isCancelling = false;
 
+  /** During an upgrade, the cluster may not have the settings of a webinar yet. */
+  const knowsWebinars = $derived(me.cluster_version >= 6);
+  const hasWebinarFields = $derived(
+    knowsWebinars &&
+      (kindOf(form.denied) === 'webinar' ||
+        [initial, form].some(({ webinar }) =>
+          Object.values(webinar).some((value) => value !== false && value !== 'off'),
+        )),
+  );
+
   function warnOfUnsavedChanges(event: BeforeUnloadEvent): void {
     if (!isSaving && !isCancelling && JSON.stringify(form) !== JSON.stringify(initial)) event.preventDefault();
     // The browser's Back button may restore this page.
@@ -61,7 +71,7 @@
   }
 
   async function save(): Promise<string> {
-    const current = $state.snapshot(form);
+    const current = { ...$state.snapshot(form), ...(!knowsWebinars && { webinar: webinarOf('meeting') }) };
     const changes = stored && changesOf(current, stored.form);
     const id = stored?.id ?? (await scheduling.create(planOf(current))).id;
     // Reopen first, because invitees get no email about changes to an ended meeting.
@@ -149,7 +159,7 @@
   {/if}
   <div class="options stack">
     <AccessFields bind:form {policy} hasPassword={meeting?.has_password ?? false} />
-    {#if kindOf(form.denied) === 'webinar' || meeting?.webinar}
+    {#if hasWebinarFields}
       {@const hasPassword = form.password !== '' || (meeting?.has_password === true && !form.removesPassword)}
       <WebinarFields bind:form {hasPassword} sendsMail={me.sends_mail} />
     {/if}

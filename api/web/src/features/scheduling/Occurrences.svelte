@@ -1,15 +1,17 @@
 <script lang="ts">
   // The upcoming occurrences of a series. Hosts can prepare, move, cancel and restore each of them.
   import type { Occurrence, Recurrence } from '@plenary/client';
+  import { untrack } from 'svelte';
   import { tick } from 'svelte';
 
   import ActionDialog from '../../portal/ActionDialog.svelte';
   import Card from '../../portal/Card.svelte';
+  import { ignoreFailedRequest } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
   import { portalText } from '../../text/portal';
   import { dateTime, range } from '../../text/time';
   import Dialog from '../../ui/Dialog.svelte';
-  import { isPlannedFor, plannedTimeOf } from '../preparation/dates';
+  import { isPlannedFor } from '../preparation/dates';
   import { preparationText } from '../preparation/en-portal';
   import Materials from '../preparation/Materials.svelte';
   import type { Materials as Found, Prepared } from '../preparation/prepared.svelte';
@@ -35,8 +37,14 @@
   const notifies = $derived(sendsMail && details.list.invitees.length > 0);
 
   const starts = $derived(details.upcoming.map(({ id }) => id));
-  const materialsOf = ({ id }: Occurrence): Found =>
-    prepared.where((date) => isPlannedFor(date, id, starts, recurrence.moved));
+  const materialsOf = ({ id }: Occurrence): Found => prepared.where((date) => isPlannedFor(date, id, starts));
+
+  // What is prepared follows a date that was moved.
+  let known = untrack(() => recurrence);
+  $effect(() => {
+    if (recurrence !== known) prepared.load().catch(ignoreFailedRequest);
+    known = recurrence;
+  });
 
   let preparing = $state.raw<Occurrence | undefined>();
   let moving = $state.raw<Occurrence | undefined>();
@@ -120,13 +128,7 @@
     onclose={() => (preparing = undefined)}
   >
     <div class="stack">
-      <Materials
-        {prepared}
-        materials={materialsOf(preparing)}
-        features={meeting.features}
-        invitees={details.list.invitees}
-        date={plannedTimeOf(preparing.id, recurrence.moved)}
-      />
+      <Materials {prepared} materials={materialsOf(preparing)} features={meeting.features} date={preparing.id} />
     </div>
   </Dialog>
 {:else if moving}

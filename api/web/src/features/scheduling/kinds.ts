@@ -36,7 +36,8 @@ export function permitsKind(policy: OwnPolicy | undefined, kind: Kind): boolean 
 /** The fields that change with the kind. `usual` is the waiting room to go back to after a webinar. */
 export function withKind(form: Form, kind: Kind, policy: OwnPolicy | undefined, usual: WaitingRoom): Partial<Form> {
   const denied = deniedFor(kind, policy);
-  const changes = { denied, webinar: webinarOf(kind), limit: limitAfter(form, { denied, e2ee: form.e2ee }, policy) };
+  const webinar = { ...webinarOf(kind), registration: form.webinar.registration };
+  const changes = { denied, webinar, limit: limitAfter(form, { denied, e2ee: form.e2ee }, policy) };
   // Nobody can admit thousands one by one, and attendees of a webinar can't disturb it.
   if (kind === 'webinar' && permits(policy, 'waiting_room_enabled', false)) return { ...changes, waitingRoom: 'off' };
   return kindOf(form.denied) === 'webinar' && form.waitingRoom === 'off' ? { ...changes, waitingRoom: usual } : changes;

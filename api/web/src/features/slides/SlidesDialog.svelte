@@ -1,6 +1,6 @@
 <script lang="ts">
   // The slides of a call. It also asks what to do with a file that was dropped on the call.
-  import { Slides } from '@plenary/client';
+  import { Slides, type WhiteboardInfo } from '@plenary/client';
   import { onMount } from 'svelte';
 
   import { callErrorMessage } from '../../rest/errors';
@@ -70,6 +70,9 @@
       notices.show({ key: 'slides', title: slideTexts.slides.notAdded, text: ended.error, stays: true });
   }
 
+  const isOwnWorksheet = ({ slides: own, room }: WhiteboardInfo): boolean =>
+    own?.worksheet === true && room !== undefined && room === roster.self?.breakout_room;
+
   function open(deck: string): void {
     whiteboards.choose(deck);
     onclose();
@@ -115,7 +118,7 @@
           >
             {words.open}
           </button>
-          {#if mayPresent(deck, permissions, roster.selfId)}
+          {#if mayPresent(deck, permissions, roster.selfId) || isOwnWorksheet(deck)}
             <button type="button" class="button small" data-testid="present" onclick={() => void present(deck.id)}>
               {words.present}
             </button>

@@ -4,6 +4,7 @@
   import { untrack } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
+  import { returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { webinarText } from './en-live';
@@ -24,7 +25,7 @@
 
 <div role="status">
   {#if webinar.isBackstage}
-    <div class="banner" data-testid="backstage">
+    <div class="banner" data-testid="backstage" {@attach returnFocus}>
       <p>{words.notice}</p>
       {#if canModerate(roster.self)}
         <button

@@ -20,9 +20,12 @@
   let search = $state(location.search);
 
   const query = $derived(new URLSearchParams(search));
-  /** A preparation is only for those who were there, and for hosts. */
+  /** A preparation is listed only for hosts, for those who were there, and for a link to it. */
   const occurrences = $derived(
-    list.occurrences.filter((one) => one.is_preparation !== true || (one.people ?? one.own_seconds) !== null),
+    list.occurrences.filter(
+      (one) =>
+        one.is_preparation !== true || (one.people ?? one.own_seconds) !== null || one.started_at === query.get('at'),
+    ),
   );
   const { occurrence, isExact } = $derived(occurrenceAt(occurrences, query.get('at')));
   const place = $derived(occurrence === undefined ? 0 : occurrences.indexOf(occurrence));

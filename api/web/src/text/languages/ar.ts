@@ -1352,10 +1352,10 @@ export const call: CallTexts = {
   unknownError: 'حدث خطأ. أعد المحاولة.',
   withDetails: (message, details) => `${isolate(message)} (التفاصيل الفنية: ${isolate(details)})`,
   limits: {
-    date: (max) => `الحد لكل موعد هو ${number(max)}. احذف عنصرًا أو اختر موعدًا آخر.`,
-    series: (max) => `الحد لكل سلسلة هو ${number(max)}. احذف العناصر القديمة أو أنشئ سلسلة جديدة.`,
-    full: (max) => `اكتمل عدد المقاعد (${number(max)}). اطلب دعوة من المضيف.`,
-    other: (max) => `تم بلوغ الحد (${number(max)}). أزل عنصرًا أولًا.`,
+    whiteboards_per_date: (max) => `الحد لكل موعد من ملفات PDF والسبورات هو ${number(max)}. احذف أحدها أولًا.`,
+    polls_per_date: (max) => `الحد لكل موعد من الاستطلاعات هو ${number(max)}. احذف أحدها أولًا.`,
+    registrations: (max) => `اكتمل عدد المقاعد (${number(max)}). اطلب دعوة من المضيف.`,
+    other: (max) => `تم بلوغ الحد (${number(max)}).`,
   },
 };
 
@@ -1700,6 +1700,7 @@ export const portal: PortalTexts = {
       recording: 'تسجيل',
       recordings: (count) => counted(count, RECORDING),
       recordingOf: (label, name) => `${isolate(label)}: ${isolate(name)}`,
+      preparation: (title) => `${isolate(title)} (إعداد)`,
     },
     recordings: {
       title: 'التسجيلات',

@@ -1407,10 +1407,11 @@ export const call: CallTexts = {
   unknownError: 'Etwas ist schiefgelaufen. Versuchen Sie es erneut.',
   withDetails: (message, details) => `${message} (Technische Details: ${details})`,
   limits: {
-    date: (max) => `Das Limit pro Termin ist ${number(max)}. Löschen Sie etwas, oder wählen Sie einen anderen Termin.`,
-    series: (max) => `Das Limit pro Serie ist ${number(max)}. Löschen Sie Altes, oder beginnen Sie eine neue Serie.`,
-    full: (max) => `Alle ${number(max)} Plätze sind vergeben. Bitten Sie den Host um eine Einladung.`,
-    other: (max) => `Das Limit von ${number(max)} ist erreicht. Entfernen Sie zuerst einen Eintrag.`,
+    whiteboards_per_date: (max) =>
+      `Pro Termin sind ${number(max)} PDFs und Whiteboards möglich. Löschen Sie zuerst eines.`,
+    polls_per_date: (max) => `Pro Termin sind ${number(max)} Umfragen möglich. Löschen Sie zuerst eine.`,
+    registrations: (max) => `Alle ${number(max)} Plätze sind vergeben. Bitten Sie den Host um eine Einladung.`,
+    other: (max) => `Das Limit von ${number(max)} ist erreicht.`,
   },
 };
 
@@ -1761,6 +1762,7 @@ export const portal: PortalTexts = {
       recording: 'Aufzeichnung',
       recordings: (count) => counted(count, 'Aufzeichnung', 'Aufzeichnungen'),
       recordingOf: (label, name) => `${label} von „${name}“`,
+      preparation: (title) => `${title} (Vorbereitung)`,
     },
     recordings: {
       title: 'Aufzeichnungen',

@@ -1376,10 +1376,10 @@ export const call: CallTexts = {
   unknownError: 'Se produjo un error. Vuelva a intentarlo.',
   withDetails: (message, details) => `${message} (Detalles técnicos: ${details})`,
   limits: {
-    date: (max) => `El límite por fecha es ${number(max)}. Elimine algo o elija otra fecha.`,
-    series: (max) => `El límite por serie es ${number(max)}. Elimine lo antiguo o cree otra serie.`,
-    full: (max) => `Las ${number(max)} plazas están ocupadas. Pida una invitación al anfitrión.`,
-    other: (max) => `Se ha alcanzado el límite de ${number(max)}. Quite un elemento primero.`,
+    whiteboards_per_date: (max) => `Cada fecha admite ${number(max)} PDF y pizarras. Elimine uno primero.`,
+    polls_per_date: (max) => `Cada fecha admite ${number(max)} encuestas. Elimine una primero.`,
+    registrations: (max) => `Las ${number(max)} plazas están ocupadas. Pida una invitación al anfitrión.`,
+    other: (max) => `Se ha alcanzado el límite de ${number(max)}.`,
   },
 };
 
@@ -1762,6 +1762,7 @@ export const portal: PortalTexts = {
       recording: 'Grabación',
       recordings: (count) => counted(count, 'grabación', 'grabaciones'),
       recordingOf: (label, name) => `${label} de ${name}`,
+      preparation: (title) => `${title} (preparación)`,
     },
     recordings: {
       title: 'Grabaciones',

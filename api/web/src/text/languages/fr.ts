@@ -1428,10 +1428,10 @@ export const call: CallTexts = {
   unknownError: 'Une erreur s’est produite. Réessayez.',
   withDetails: (message, details) => `${message} (Détails techniques\u00a0: ${details})`,
   limits: {
-    date: (max) => `La limite par date est de ${number(max)}. Supprimez un élément ou choisissez une autre date.`,
-    series: (max) => `La limite par série est de ${number(max)}. Supprimez un élément ou créez une autre série.`,
-    full: (max) => `Les ${number(max)} places sont prises. Demandez une invitation à l’hôte.`,
-    other: (max) => `La limite de ${number(max)} est atteinte. Supprimez d’abord un élément.`,
+    whiteboards_per_date: (max) => `Chaque date peut avoir ${number(max)} PDF et tableaux blancs. Supprimez-en un.`,
+    polls_per_date: (max) => `Chaque date peut avoir ${number(max)} sondages. Supprimez-en un.`,
+    registrations: (max) => `Les ${number(max)} places sont prises. Demandez une invitation à l’hôte.`,
+    other: (max) => `La limite de ${number(max)} est atteinte.`,
   },
 };
 
@@ -1787,6 +1787,7 @@ export const portal: PortalTexts = {
       recording: 'Enregistrement',
       recordings: (count) => counted(count, 'enregistrement'),
       recordingOf: (label, name) => `${label} de «\u00a0${name}\u00a0»`,
+      preparation: (title) => `${title} (préparation)`,
     },
     recordings: {
       title: 'Enregistrements',

@@ -1319,11 +1319,11 @@ export const call: CallTexts = {
   unknownError: '問題が発生しました。もう一度お試しください。',
   withDetails: (message, details) => `${message}（技術情報：${details}）`,
   limits: {
-    date: (max) => `1回の開催日あたりの上限は${number(max)}件です。どれかを削除するか、別の開催日を選んでください。`,
-    series: (max) =>
-      `定期会議1件あたりの上限は${number(max)}件です。古いものを削除するか、新しい定期会議を作成してください。`,
-    full: (max) => `定員の${number(max)}人に達しました。ホストに招待を依頼してください。`,
-    other: (max) => `上限の${number(max)}件に達しました。先にどれかを削除してください。`,
+    whiteboards_per_date: (max) =>
+      `PDFとホワイトボードは開催日ごとに${number(max)}件までです。先にどれかを削除してください。`,
+    polls_per_date: (max) => `投票は開催日ごとに${number(max)}件までです。先にどれかを削除してください。`,
+    registrations: (max) => `定員の${number(max)}人に達しました。ホストに招待を依頼してください。`,
+    other: (max) => `上限の${number(max)}件に達しました。`,
   },
 };
 
@@ -1665,6 +1665,7 @@ export const portal: PortalTexts = {
       recording: '録画',
       recordings: (count) => `録画${number(count)}件`,
       recordingOf: (label, name) => `「${name}」の${label}`,
+      preparation: (title) => `${title}（準備）`,
     },
     recordings: {
       title: '録画',

@@ -1365,10 +1365,10 @@ export const call: CallTexts = {
   unknownError: 'Ocorreu um erro. Tente novamente.',
   withDetails: (message, details) => `${message} (Detalhes técnicos: ${details})`,
   limits: {
-    date: (max) => `O limite por data é ${number(max)}. Exclua algo ou escolha outra data.`,
-    series: (max) => `O limite por série é ${number(max)}. Exclua itens antigos ou crie outra série.`,
-    full: (max) => `As ${number(max)} vagas estão preenchidas. Peça um convite ao anfitrião.`,
-    other: (max) => `O limite de ${number(max)} foi atingido. Remova um item primeiro.`,
+    whiteboards_per_date: (max) => `Cada data pode ter ${number(max)} PDFs e quadros brancos. Exclua um primeiro.`,
+    polls_per_date: (max) => `Cada data pode ter ${number(max)} enquetes. Exclua uma primeiro.`,
+    registrations: (max) => `As ${number(max)} vagas estão preenchidas. Peça um convite ao anfitrião.`,
+    other: (max) => `O limite de ${number(max)} foi atingido.`,
   },
 };
 
@@ -1750,6 +1750,7 @@ export const portal: PortalTexts = {
       recording: 'Gravação',
       recordings: (count) => counted(count, 'gravação', 'gravações'),
       recordingOf: (label, name) => `${label} de ${name}`,
+      preparation: (title) => `${title} (preparação)`,
     },
     recordings: {
       title: 'Gravações',

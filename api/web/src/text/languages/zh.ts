@@ -1264,10 +1264,10 @@ export const call: CallTexts = {
   unknownError: '出错了，请重试。',
   withDetails: (message, details) => `${message}（技术详情：${details}）`,
   limits: {
-    date: (max) => `每个日期最多 ${number(max)} 个。请删除一个，或选择其他日期。`,
-    series: (max) => `每个系列最多 ${number(max)} 个。请删除旧内容，或新建系列。`,
-    full: (max) => `${number(max)} 个名额已满。请向主持人索取邀请。`,
-    other: (max) => `已达到 ${number(max)} 个的上限。请先移除一个。`,
+    whiteboards_per_date: (max) => `每场会议最多可有 ${number(max)} 个 PDF 和白板。请先删除一个。`,
+    polls_per_date: (max) => `每场会议最多可有 ${number(max)} 个投票。请先删除一个。`,
+    registrations: (max) => `${number(max)} 个名额已满。请向主持人索取邀请。`,
+    other: (max) => `已达到 ${number(max)} 个的上限。`,
   },
 };
 
@@ -1607,6 +1607,7 @@ export const portal: PortalTexts = {
       recording: '录制内容',
       recordings: (count) => `${number(count)} 段录制内容`,
       recordingOf: (label, name) => `“${name}”的${label}`,
+      preparation: (title) => `${title}（准备）`,
     },
     recordings: {
       title: '录制内容',

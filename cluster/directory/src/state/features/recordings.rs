@@ -345,7 +345,7 @@ impl State {
             room,
             room_name,
             started_by: participant,
-            started_at: self.now,
+            started_at: self.public_time(meeting),
             ended_at: None,
             status: RecordingStatus::Active,
             pauses: Vec::new(),

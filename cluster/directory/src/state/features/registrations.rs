@@ -121,8 +121,14 @@ impl State {
 
     fn check_registration_limit(&self, meeting: MeetingId) -> Result<(), RegistrationRejection> {
         let approved = self.participants(meeting).filter(|one| one.registered_at.is_some()).count();
-        let waiting = self.registration_requests(meeting).count();
-        if approved + waiting < REGISTRATIONS_MAX { Ok(()) } else { Err(RegistrationRejection::TooMany) }
+        let [waiting, declined] =
+            [false, true].map(|kind| self.registration_requests(meeting).filter(|one| one.is_declined == kind).count());
+        // Declining a flood of registrations frees their places.
+        if approved + waiting < REGISTRATIONS_MAX && declined < 2 * REGISTRATIONS_MAX {
+            Ok(())
+        } else {
+            Err(RegistrationRejection::TooMany)
+        }
     }
 
     fn can_be_confirmed(&self, mail: &Mail) -> bool {
@@ -157,11 +163,21 @@ impl State {
 
     fn confirm_registration(&mut self, meeting: &Meeting, address: &str, name: &str) -> Result<(), Rejection> {
         let folded = address.to_lowercase();
-        let known = self.participant_at(meeting.id, address);
-        if known.is_some_and(|one| one.status == ParticipantStatus::Removed) {
+        // An approval would count as a new invitation, and so lift the block on the user with this address.
+        let of_users = self.users_at(&meeting.tenant, address).filter_map(|user| self.participant_of(meeting.id, user));
+        let mut known = self.participant_at(meeting.id, address).into_iter().chain(of_users);
+        if known.any(|one| one.status == ParticipantStatus::Removed) {
             return Err(Rejection::ParticipantRemoved);
         }
-        if self.registrant(meeting.id, address).is_none() && self.registration_request(meeting.id, address).is_none() {
+        drop(known);
+        let used = self.confirmations_to(meeting, &folded).filter(|mail| mail.meeting == meeting.id);
+        let used: Vec<_> = used.map(|mail| mail.id).collect();
+        if self.registrant(meeting.id, address).is_some() {
+            // Somebody who has lost their link registers again.
+            if !used.is_empty() {
+                self.queue_link(meeting, &[], address.to_owned());
+            }
+        } else if self.registration_request(meeting.id, address).is_none() {
             self.check_registration_limit(meeting.id)?;
             let (address, name) = (address.to_owned(), name.to_owned());
             let request = RegistrationRequest { address, name, registered_at: self.now, is_declined: false };
@@ -171,8 +187,7 @@ impl State {
                 self.registration_requests.insert((meeting.id, folded.clone()), Arc::new(request));
             }
         }
-        let used = self.confirmations_to(meeting, &folded).filter(|mail| mail.meeting == meeting.id);
-        self.delete_mails(used.map(|mail| mail.id).collect());
+        self.delete_mails(used);
         Ok(())
     }
 
@@ -189,19 +204,30 @@ impl State {
         {
             return Err(RegistrationRejection::NotFound.into());
         }
+        let is_uninvited = |address: &&String| {
+            self.registrant(id, address).is_some_and(|one| !meeting.invites(one.user.as_ref(), Some(address)))
+        };
+        let cancelled: Vec<&String> = addresses.iter().filter(|_| !is_approved).filter(is_uninvited).collect();
         for (place, address) in (0..).zip(addresses) {
             let key = (id, address.to_lowercase());
             let request = self.registration_requests.remove(&key).map(Arc::unwrap_or_clone);
             let request =
                 if is_approved { request } else { request.or_else(|| self.withdraw_approval(meeting, address)) };
             match request {
-                Some(request) if is_approved => self.approve(meeting, request, place),
+                Some(request) if is_approved => {
+                    self.approve(meeting, request, place);
+                    self.count_mails(&meeting.tenant, &meeting.creator, 1);
+                }
                 Some(request) => {
                     self.registration_requests
                         .insert(key, Arc::new(RegistrationRequest { is_declined: true, ..request }));
                 }
                 None => {}
             }
+        }
+        if !cancelled.is_empty() {
+            self.cancel_mails(meeting, |other| cancelled.iter().any(|address| is_same_address(other, address)));
+            self.apply_admission_rules(id);
         }
         Ok(())
     }
@@ -217,12 +243,16 @@ impl State {
         });
         let name = if record.name.is_empty() { name } else { record.name.clone() };
         self.put_participant(Participant { name, registered_at: Some(registered_at), ..record });
-        let kind = MailKind::Invitation { from: meeting.creator.clone(), message: Arc::default() };
-        self.queue_mail(meeting, &seed, address, kind);
-        self.count_mails(&meeting.tenant, &meeting.creator, 1);
+        self.queue_link(meeting, &seed, address);
     }
 
-    /// Cancels the invitation. Someone who is in the call stays there, until a host removes them.
+    /// An email that follows a confirmation does not count again, or strangers could use up the whole quota after all.
+    fn queue_link(&mut self, meeting: &Meeting, seed: &[u8], address: String) {
+        let kind = MailKind::Invitation { from: meeting.creator.clone(), message: Arc::default() };
+        self.queue_mail(meeting, seed, address, kind);
+    }
+
+    /// Someone who is in the call stays there, until a host removes them.
     fn withdraw_approval(&mut self, meeting: &Meeting, address: &str) -> Option<RegistrationRequest> {
         let record = self.registrant(meeting.id, address)?.clone();
         let (name, registered_at) = (record.name.clone(), record.registered_at?);
@@ -230,12 +260,11 @@ impl State {
         let is_invited = meeting.invites(record.user.as_ref(), Some(address));
         let has_come = record.joined_at.is_some() || record.status == ParticipantStatus::Removed;
         if is_invited || has_come {
-            self.put_participant(Participant { registered_at: None, ..record });
+            let has_left = !is_invited && record.status == ParticipantStatus::Left;
+            let lapsed_at = record.lapsed_at.or(has_left.then_some(self.now));
+            self.put_participant(Participant { registered_at: None, lapsed_at, ..record });
         } else {
             self.remove_participant(meeting.id, record.id);
-        }
-        if !is_invited {
-            self.cancel_mails(meeting, |other| is_same_address(other, address));
         }
         Some(request)
     }

@@ -30,6 +30,13 @@ impl State {
         if self.is_backstage(meeting) { Err(Rejection::Backstage) } else { Ok(()) }
     }
 
+    /// The start of a recording that begins now. The millisecond of going live is still backstage, and attendees get a
+    /// recording only if they may see all of its time.
+    pub(crate) fn public_time(&self, meeting: MeetingId) -> Timestamp {
+        let goes_live = self.backstages_of(meeting).next_back().is_some_and(|one| one.to == Some(self.now));
+        Timestamp::from_millis(self.now.millis() + i64::from(goes_live))
+    }
+
     pub(crate) fn open_backstage(&mut self, meeting: MeetingId) {
         self.backstages.insert((meeting, self.revision), Backstage { from: self.now, to: None });
     }

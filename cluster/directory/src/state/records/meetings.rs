@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::model::{
-    Breakouts, Idle, Meeting, MeetingId, MeetingStatus, MeetingType, PersonalRoom, Room, RoomId, TenantId, Timestamp,
-    UserId,
+    Breakouts, Idle, Meeting, MeetingId, MeetingStatus, MeetingType, MovedOccurrence, PersonalRoom, Room, RoomId,
+    TenantId, Timestamp, UserId,
 };
 use crate::state::features::meetings::vacancies::Vacancy;
 use crate::state::index::is_live;
@@ -58,6 +58,22 @@ impl State {
     pub(crate) fn date_start(&self, id: MeetingId) -> Option<Timestamp> {
         let meeting = self.meeting(id).filter(|one| self.cluster_version() >= 6 && one.has_several_occurrences())?;
         meeting.ended_at.or(meeting.started_at)
+    }
+
+    /// The start of an occurrence by the rule of its series. What is prepared has this time, and so follows a move.
+    #[must_use]
+    pub fn ruled_start(&self, id: MeetingId, start: Timestamp) -> Timestamp {
+        self.moves(id).find(|one| one.to == start).map_or(start, |one| one.from)
+    }
+
+    /// The inverse of [`Self::ruled_start`].
+    #[must_use]
+    pub fn moved_start(&self, id: MeetingId, ruled: Timestamp) -> Timestamp {
+        self.moves(id).find(|one| one.from == ruled).map_or(ruled, |one| one.to)
+    }
+
+    fn moves(&self, id: MeetingId) -> impl Iterator<Item = &MovedOccurrence> {
+        self.meeting(id).and_then(|meeting| meeting.recurrence.as_ref()).into_iter().flat_map(|rule| &rule.moved)
     }
 
     /// The factor for the limits beyond which old entries are evicted. It grows with a series, so that a year of classes

@@ -117,6 +117,9 @@ impl State {
     }
 
     fn leave_planned_groups(&mut self, one: &Participant) {
+        if !self.planned_groups(one.meeting).any(|(_, group)| group.members.contains(&one.id)) {
+            return;
+        }
         self.change_planned_groups(one.meeting, |group| PlannedGroup {
             name: group.name.clone(),
             members: group.members.iter().copied().filter(|id| *id != one.id).collect(),

@@ -55,6 +55,7 @@ impl Log {
             MailKind::Change { .. } => "change",
             MailKind::PasswordReset { .. } => "password reset",
             MailKind::Webhook { .. } => "webhook",
+            MailKind::Confirmation { .. } => "confirmation",
         };
         self.mails().into_iter().map(|mail| (kind(mail), mail.address.as_str())).collect()
     }

@@ -16,6 +16,7 @@ use std::time::Duration;
 use super::vacancies::DESERTED_MS;
 use crate::model::{Idle, Meeting, MeetingId, MeetingStatus, MeetingType, Timestamp};
 use crate::state::content::declarations;
+use crate::state::features::HOOKS;
 use crate::state::index::is_live;
 use crate::state::records::participants::is_present;
 use crate::state::{Applied, Archive, Command, Growth, RecordingRejection, Rejection, State};
@@ -65,6 +66,7 @@ impl State {
         self.rehearsals.remove(&id);
         self.delete_node_choices(id);
         self.set_idle(id, Some(Idle { since, is_dormant: true }));
+        HOOKS.iter().for_each(|hooks| (hooks.ended)(self, id));
         Ok(Applied::Done)
     }
 

@@ -4,8 +4,8 @@
 //! it stays in force when the author has gone.
 
 use crate::model::{
-    APPLICATION_ROLE, Author, GUEST_ROLE, LockableSetting, Meeting, MeetingDefaults, Policy, RecordingAccess, Right,
-    TenantId, UserId,
+    APPLICATION_ROLE, Author, GUEST_ROLE, LockableSetting, Meeting, MeetingDefaults, Policy, RecordingAccess,
+    RegistrationMode, Right, TenantId, UserId,
 };
 use crate::state::index::is_live;
 use crate::state::{
@@ -160,6 +160,7 @@ impl<'c> Checks<'c> {
         rights.iter().try_for_each(|right| self.both(*right))?;
         self.turned_on([new.guests_allowed, new.e2ee, new.recording.auto_record])?;
         self.invited(&new.invited, &[])?;
+        self.registration(RegistrationMode::Off, new.webinar.registration)?;
         self.locks(new.lockable_settings(), None)
     }
 
@@ -171,6 +172,7 @@ impl<'c> Checks<'c> {
             patch.recording.as_ref().is_some_and(|config| config.auto_record) && !meeting.recording.auto_record,
         ])?;
         self.invited(patch.invited.as_deref().unwrap_or_default(), &meeting.invited)?;
+        self.registration(meeting.webinar.registration, patch.webinar.unwrap_or(meeting.webinar).registration)?;
         let current = MeetingDefaults::of(meeting);
         let wanted = MeetingDefaults {
             waiting_room_enabled: patch.waiting_room_enabled.unwrap_or(current.waiting_room_enabled),
@@ -232,6 +234,11 @@ impl<'c> Checks<'c> {
         let is_new_outsider = |name: &String| !before.contains(name) && self.state.is_outsider(self.tenant, name);
         self.of_author(Right::InviteOutsiders)
             .or_else(|lack| if names.iter().any(is_new_outsider) { Err(lack) } else { Ok(()) })
+    }
+
+    /// A registration sends emails to any address.
+    fn registration(&self, old: RegistrationMode, new: RegistrationMode) -> Checked {
+        if old == RegistrationMode::Off && new != old { self.both(Right::InviteOutsiders) } else { Ok(()) }
     }
 
     /// Checks the settings that need a right: guests, encryption and automatic recording.

@@ -42,9 +42,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
 
 pub(crate) const HOOKS: Hooks = Hooks { ended: delete_unused, ..Hooks::NONE };
 
-/// Deletes the addresses whose confirmation has expired, and all that were not approved once the meeting is over.
+/// Deletes the addresses whose confirmation has expired, and all that were not approved once the meeting is over or dormant.
 fn delete_unused(state: &mut State, id: MeetingId) {
-    let is_over = state.meeting(id).is_some_and(|meeting| meeting.status == MeetingStatus::Ended);
+    let is_over =
+        state.meeting(id).is_some_and(|meeting| meeting.status == MeetingStatus::Ended || meeting.is_dormant());
     if is_over {
         state.registration_requests.remove_meeting(id);
     }

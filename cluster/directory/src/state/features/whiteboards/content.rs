@@ -1,5 +1,7 @@
 //! The life cycle of whiteboards and decks, with their drawings.
 
+use std::collections::BTreeMap;
+
 use crate::model::{Permission, Timestamp, Whiteboard, WhiteboardId};
 use crate::state::content::expiry::{Ends, Inventory, NEVER};
 use crate::state::content::{
@@ -95,9 +97,13 @@ impl Recorded for Whiteboard {
 /// A whiteboard can be used for years, so it belongs to the first occurrence that ended after its last change. If there
 /// is none, it is a draft for the next occurrence.
 fn list(state: &State, ends: &Ends, inventory: &mut Inventory) {
+    let mut files: BTreeMap<WhiteboardId, Vec<_>> = BTreeMap::new();
+    for (whiteboard, file) in state.files(ends.meeting).filter_map(|file| Some((file.whiteboard?, file))) {
+        files.entry(whiteboard).or_default().push(file);
+    }
     for one @ &Whiteboard { meeting, id, .. } in state.whiteboards(ends.meeting) {
         let elements = || state.elements(id).map(|(_, element)| element);
-        let images = || state.files(meeting).filter(|file| file.whiteboard == Some(id));
+        let images = || files.get(&id).into_iter().flatten();
         let drawn = elements().filter(|element| !element.is_deleted()).map(|element| element.revision).max();
         let added = images().map(|file| file.uploaded_at).fold(one.created_at, Ord::max);
         let end = if state.is_held(meeting, one) { NEVER } else { ends.first_since(drawn.unwrap_or(0), added) };

@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use super::SERIES_WHITEBOARDS_MAX;
-use crate::model::{BreakoutRoom, MeetingId, Slides, Whiteboard, WhiteboardId};
+use crate::model::{BreakoutRoom, MeetingId, Slides, Timestamp, Whiteboard, WhiteboardId};
 use crate::state::{EventKind, MeetingList, SegmentKind, State};
 
 impl State {
@@ -71,8 +71,21 @@ impl State {
         }
     }
 
+    /// Deletes the worksheets that were handed out `since` the start, and hides what else breakout rooms show.
+    pub(crate) fn clear_rehearsed_rooms(&mut self, meeting: MeetingId, since: Option<Timestamp>) {
+        let sheets = self.whiteboards(meeting).filter(|one| one.source().is_some() && Some(one.created_at) >= since);
+        for id in sheets.map(|one| one.id).collect::<Vec<_>>() {
+            self.remove_whiteboard(meeting, id);
+        }
+        self.hide_whiteboards(meeting, |one| one.room.is_some());
+        self.emit_once(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
+    }
+
     /// Turns the worksheets of a deleted deck into plain whiteboards, so that the groups keep their drawings.
     pub(super) fn detach_worksheets(&mut self, meeting: MeetingId, deck: WhiteboardId) {
+        if self.whiteboard(meeting, deck).is_none_or(|one| one.slides.is_none() || one.source().is_some()) {
+            return;
+        }
         let sheets = self.whiteboards(meeting).filter(|one| one.source().is_some_and(|(source, _)| source == deck));
         for sheet in sheets.cloned().collect::<Vec<Whiteboard>>() {
             self.whiteboards.insert((meeting, sheet.id), Arc::new(Whiteboard { slides: None, ..sheet }));
