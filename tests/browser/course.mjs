@@ -174,8 +174,8 @@ async function checkLateStudent({ open, request, look }, recording) {
   await request('tess', 'POST', '/polls', { question: 'What is in exam 99?', options: ['This', 'That'], status: 'draft' });
   for (const weeks of [await weeksOf('polls', 'question'), await weeksOf('whiteboards', 'name')]) assert.deepEqual(weeks.sort((a, b) => a - b), HELD);
   const { whiteboards } = await request('lea', 'GET', '/whiteboards');
-  const { pages } = await request('lea', 'GET', `/whiteboards/${whiteboards[RECORDED - 1].id}/slides`);
-  assert.deepEqual(pages.map(({ page }) => page), [1], 'the second page was never shown');
+  const { slides } = await request('lea', 'GET', `/whiteboards/${whiteboards[RECORDED - 1].id}/slides`);
+  assert.deepEqual(slides.map(({ page }) => page), [1], 'the second page was never shown');
   const page = await open('lea', recording);
   await eventually('the recording is withheld', page, () => /isn.t available/u.test(document.querySelector('h1')?.textContent));
 

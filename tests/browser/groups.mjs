@@ -9,7 +9,7 @@ import { smallCamera } from './lib/devices.mjs';
 import { isInCall } from './lib/panels.mjs';
 import { dropFile, pdfFile } from './lib/pdf.mjs';
 import { byId, click, says } from './lib/steps.mjs';
-import { has, hasMicrophone, HOST, idOf, isGone, personAction, showPanel, showsSlide, showsStrokes, story, turn } from './lib/stories.mjs';
+import { has, hasMicrophone, HOST, idOf, isGone, personAction, setMicrophone, showPanel, showsSlide, showsStrokes, story, turn } from './lib/stories.mjs';
 import { drag, shows } from './lib/whiteboards.mjs';
 
 /** Returns a function with which the platform lets someone into its class. */
@@ -66,6 +66,7 @@ async function solve(student) {
 }
 
 async function callOn({ look }, teacher, student) {
+  await setMicrophone(student, false);
   await showPanel(teacher, 'host');
   await click(teacher, 'permit-unmute');
   await click(student, 'hand');

@@ -109,6 +109,8 @@ pub(crate) async fn actual() -> Table {
     let paths = paths.filter(|path| !path.contains("/{document_id}"));
     // No caller here is an application or its user, so the tests in `join_links` cover those.
     let paths = paths.filter(|path| !path.ends_with("/join-links") && !path.ends_with("/link-session"));
+    // This meeting takes no registrations and has its rooms open, so `registrations` and `courses` cover those.
+    let paths = paths.filter(|path| !path.contains("/registrations") && !path.ends_with("/planned-groups/use"));
     assert_eq!(Vec::from_iter(paths.filter(|path| !path.starts_with("/api/nodes"))), ["/api/auth/password"]);
     actual
 }
@@ -295,7 +297,7 @@ impl Target {
             (_, "/api/agenda/hidden/{meeting}") => target.id.clone_from(&scene.meeting),
             (_, path) if path.contains("/{document_id}") => target.id = scene.share_file(world).await,
             (_, "/admin/{section}") => "users".clone_into(&mut target.id),
-            (_, "/api/people/{user_id}" | "/api/people/{user_id}/export") => "attendee".clone_into(&mut target.id),
+            (_, path) if path.starts_with("/api/people/{user_id}") => "attendee".clone_into(&mut target.id),
             ("delete" | "patch", path) if path.starts_with("/wh") => {
                 let session = format!("{}{}", &path[..6], scene.meeting);
                 let answer =

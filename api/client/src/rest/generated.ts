@@ -622,6 +622,8 @@ export interface CurrentUser {
   browser_language?: string;
   /** The tenant. */
   campus_id: string;
+  /** The version of the cluster's data. Features that need a later one are refused with `NOT_SUPPORTED_YET`. */
+  cluster_version: number;
   email: string | null;
   /** Whether the user has an account on this cluster, and can change its name and password. */
   has_password: boolean;
@@ -2071,7 +2073,7 @@ export interface PlannedGroup {
 }
 
 export interface PlannedGroupList {
-  /** By date, and then in the order in which they were sent. */
+  /** The groups of a date are in the order in which they were sent. */
   groups: PlannedGroup[];
 }
 

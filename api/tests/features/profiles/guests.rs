@@ -33,7 +33,7 @@ async fn a_guest_who_hosts_learns_nothing_from_the_user_directory() {
         assert_eq!(added["added_participants"][0]["name"] == "ada", reads_directory, "{added}");
         ask("POST", "start", &token, json!({})).await;
         // Without an attendee it would be a preparation, from which nobody is absent.
-        let bob = ask("POST", "join", &world.token("bob"), json!({})).await;
+        let bob = ask("POST", "join", &world.token_of("bob", "default"), json!({})).await;
         world.connect(&id, bob["participant_id"].as_str().unwrap()).await;
         for step in ["end", "start"] {
             ask("POST", step, &token, json!({})).await;

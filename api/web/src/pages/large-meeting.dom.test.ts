@@ -35,7 +35,6 @@ it('follows a part of the roster, also with a pinned host or breakout rooms, and
 
 it.each<[string, (call: Call) => unknown]>([
   ['a co-host', () => list('Me', { role: 'co_host' })],
-  ['a search', () => fill({ 'search-people': 'Zoe' })],
   ['scrolling', () => fireEvent.scroll(document.documentElement)],
   ['a pinned attendee', ({ view }) => view.togglePin('ada/camera')],
   ['the list of breakout rooms', (call) => (call.openPanel = 'breakouts')],
@@ -45,6 +44,23 @@ it.each<[string, (call: Call) => unknown]>([
   expect(limits()).toEqual([]);
   await act(call);
   await waitFor(() => expect(limits()).toEqual([undefined]));
+});
+
+it('lets the node search, a page at a time', async () => {
+  await joinLecture();
+  const asked = () =>
+    requestsTo(1)
+      .filter(({ type }) => type === 'limit_roster')
+      .at(-1);
+  await fill({ 'search-people': 'Zoe' });
+  await waitFor(() => expect(asked()).toMatchObject({ limit: 100, search: 'Zoe' }));
+  const changes = Array.from({ length: 100 }, (_, at) => ({
+    change: 'set' as const,
+    member: { id: `zoe_${at}`, name: `Zoe ${at}`, role: 'attendee', tracks: [] },
+  }));
+  await push({ type: 'roster', revision: 100, changes, total: 500 });
+  await click('more-matches');
+  await waitFor(() => expect(asked()).toMatchObject({ limit: 200, search: 'Zoe' }));
 });
 
 it("enlarges the part of a webinar's host until it has all raised hands", async () => {

@@ -69,6 +69,7 @@ export function signedIn(changes: Partial<CurrentUser> = {}): Session {
     timezone: null,
     has_password: true,
     sends_mail: true,
+    cluster_version: 6,
     ...changes,
   };
   server.respond('GET /api/me', me);

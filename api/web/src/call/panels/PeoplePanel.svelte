@@ -145,7 +145,7 @@
         {#snippet row(member)}<PersonRow {roster} {webinar} {member} {menu} />{/snippet}
       </VirtualList>
       {#if search !== '' && roster.isPartial && people.all.length >= pages * ROSTER_LIMIT}
-        <button type="button" class="button plain small" data-testid="more-people" onclick={() => (pages += 1)}>
+        <button type="button" class="button plain small" data-testid="more-matches" onclick={() => (pages += 1)}>
           {peopleText.more}
         </button>
       {/if}

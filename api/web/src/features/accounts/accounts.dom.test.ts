@@ -99,7 +99,7 @@ it('does not offer to erase a user who is linked to the administrator', async ()
   expect(screen.queryByTestId('erase-user')).toBeNull();
 });
 
-it("shows an application's user with their id, and offers only export and erasure", async () => {
+it("shows an application's user with their id, and offers only their calls, export and erasure", async () => {
   const learner = { user_id: 'plenary-app:lms:7', name: 'Sam', email: null, sign_in: 'application', unverified: true };
   server.respond('GET /api/users', { users: [learner], total: 1 });
   server.respond('GET /api/policy', { policy: { roles: [] }, known_roles: [] });
@@ -108,7 +108,7 @@ it("shows an application's user with their id, and offers only export and erasur
   await screen.findByText('Name not verified');
   await click('user-actions');
   const items = await screen.findAllByRole('menuitem');
-  expect(items.map((item) => item.textContent.trim())).toEqual(['Export data', 'Erase all data']);
+  expect(items.map((item) => item.textContent.trim())).toEqual(['Calls', 'Export data', 'Erase all data']);
 });
 
 it('erases an invited guest by their address', async () => {

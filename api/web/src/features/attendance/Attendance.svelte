@@ -19,7 +19,7 @@
 
   let { recap, occurrence, save }: { recap: Recap; occurrence: HeldOccurrence; save: Save } = $props();
 
-  const PAGE = 100;
+  const [PAGE, LARGEST_PAGE] = [100, 200];
   /** Further visits of a person are shown on request. */
   const VISITS_SHOWN = 3;
 
@@ -38,7 +38,7 @@
     let everyone: PersonAttendance[] | undefined;
     return new Paged(async (cursor) => {
       if (untrack(() => search === '' && !isByTime)) return read(cursor);
-      everyone ??= await readAll((next) => read(next, 10 * PAGE));
+      everyone ??= await readAll((next) => read(next, LARGEST_PAGE));
       const all = isByTime
         ? everyone.toSorted((one, other) => other.attended_seconds - one.attended_seconds)
         : everyone;

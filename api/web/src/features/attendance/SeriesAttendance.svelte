@@ -29,7 +29,7 @@
   let room = $state(STEP);
 
   const loading = readAll(async (cursor) => {
-    const page = await recap.seriesAttendance({ cursor, limit: 1000 });
+    const page = await recap.seriesAttendance({ cursor });
     dates = page.dates;
     return { items: page.people, next: page.next };
   });

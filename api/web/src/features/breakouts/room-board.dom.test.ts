@@ -1,8 +1,11 @@
 import { screen } from '@testing-library/svelte/pure';
-import { expect, it } from 'vitest';
+import { beforeEach, expect, it } from 'vitest';
 
-import { joinAs, push } from '../../testing/call';
-import { shows, textsOf, user } from '../../testing/page';
+import { joinAs, MEETING, push } from '../../testing/call';
+import { click, shows, textsOf, user } from '../../testing/page';
+import { server } from '../../testing/server';
+
+beforeEach(() => server.respond(`GET ${MEETING}/planned-groups`, { groups: [] }));
 
 it('renders a part of a large meeting, and more of a room on request', async () => {
   const call = await joinAs('host');
@@ -27,4 +30,16 @@ it('renders all of many rooms', async () => {
   call.openPanel = 'breakouts';
   await shows('room-board', 'Room 34');
   expect(textsOf('room-board', 'h3')).toHaveLength(36);
+});
+
+it("offers today's groups although last week's rooms are still there", async () => {
+  const [today, nextWeek] = [0, 7].map((days) => new Date(Date.now() + days * 86_400_000).toISOString());
+  const groups = [nextWeek, today].map((date) => ({ planned_for: date, name: 'Owls', participants: [] }));
+  server.respond(`GET ${MEETING}/planned-groups`, { groups });
+  server.respond(`POST ${MEETING}/planned-groups/use`, {});
+  const call = await joinAs('host');
+  await push({ type: 'breakout_rooms', rooms: [{ id: 'old', name: 'Larks' }] });
+  call.openPanel = 'breakouts';
+  await click('use-groups');
+  expect(await server.received(`POST ${MEETING}/planned-groups/use`)).toEqual({ planned_for: today });
 });

@@ -73,11 +73,11 @@
 {:else if preview?.registration}
   {@const { is_open: isOpen, needs_approval: needsApproval, description } = preview.registration}
   <Message title={preview.name ?? ''} details={isOpen ? '' : errorMessage({ code: 'REGISTRATION_CLOSED' })}>
-    <div class="wide stack" data-testid="registration">
+    <div class="details loose-stack" data-testid="registration">
       <div><MeetingFacts {preview} /></div>
       {#if description !== ''}<p class="description wrap-text" dir="auto">{description}</p>{/if}
       {#if isOpen}
-        <form class="stack" onsubmit={(event) => void register(event)}>
+        <form class="loose-stack" onsubmit={(event) => void register(event)}>
           <label class="field">
             <span>{words.name}</span>
             <input
@@ -120,8 +120,8 @@
     inline-size: 100%;
   }
 
-  .description,
-  form {
+  .details {
+    inline-size: min(28rem, 100vw - 2.5rem);
     text-align: start;
   }
 

@@ -4,7 +4,6 @@
 
   import Card from '../../portal/Card.svelte';
   import DownloadButton from '../../portal/DownloadButton.svelte';
-  import { readAll } from '../../portal/paged.svelte';
   import SearchField from '../../portal/SearchField.svelte';
   import { Requests } from '../../rest/requests.svelte';
   import { folded } from '../../search/folding';
@@ -34,15 +33,10 @@
   );
   const came = $derived((all ?? []).filter(({ joined_at: at }) => at !== null).length);
 
+  /** The export has all in one response, where the list would take up to 50. */
   async function load(): Promise<void> {
-    all = await readAll(async (cursor) => {
-      const page = await api.inMeeting(
-        meeting.id,
-        'GET',
-        `registrations?limit=1000${cursor === undefined ? '' : `&cursor=${cursor}`}`,
-      );
-      return { items: page.registrations, next: page.next_cursor };
-    });
+    const file = await api.download(meeting.id, 'registrations/export?format=json');
+    all = (JSON.parse(await file.text()) as { data: { registrations: Registration[] } }).data.registrations;
   }
 
   async function decide(people: readonly Registration[], status: 'approved' | 'declined'): Promise<void> {

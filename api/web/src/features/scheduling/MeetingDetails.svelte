@@ -58,6 +58,7 @@
     return inZone(range(start, end), zoneName(zone()));
   });
   const kind = $derived(kinds[kindOf(deniedIn(meeting.attendee_permissions))].name);
+  const isRegistering = $derived((meeting.webinar?.registration ?? 'off') !== 'off');
   const organizer = $derived(details.list.organizer.name);
   const requests = new Requests(schedulingError);
 
@@ -165,7 +166,10 @@
             {@render fact(access.password, meeting.has_password ? access.passwordSet : access.noPassword)}
           {/if}
           {@render fact(kinds.title, kinds.summary(kind, meeting.max_participants), 'details-kind')}
-          {@render fact(access.who, meeting.guests_allowed ? access.anyone : access.signedIn)}
+          {@render fact(
+            access.who,
+            isRegistering ? access.registered : meeting.guests_allowed ? access.anyone : access.signedIn,
+          )}
           {@render fact(access.waitingRoom, access.waitingRooms[waitingRoomOf(meeting)])}
           {@render fact(features.recording, features.recordings[meeting.e2ee ? 'off' : recordingOf(meeting)])}
         {/if}

@@ -167,6 +167,7 @@ export const schedulingText = translated('scheduling', {
     title: 'Access',
     who: 'Who can join',
     anyone: 'Anyone with the link',
+    registered: 'People who register',
     signedIn: 'Invitees and signed-in users',
     waitingRoom: 'Waiting room',
     waitingRooms: { off: 'Off', uninvited: 'For people who aren’t invited', everyone: 'For everyone except hosts' },

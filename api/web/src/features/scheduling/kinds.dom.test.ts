@@ -2,7 +2,7 @@ import { type OwnPolicy, Scheduling } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
-import { click, fill, textsOf, valueOf } from '../../testing/page';
+import { click, fill, textsOf, user, valueOf } from '../../testing/page';
 import { OPEN, ownPolicy } from '../../testing/policies';
 import { server, signedIn } from '../../testing/server';
 import { DENIED, deniedIn } from '../moderation/presets';
@@ -13,8 +13,8 @@ import MeetingForm from './MeetingForm.svelte';
 
 const input = (testid: string) => screen.getByTestId<HTMLInputElement>(testid);
 
-async function open(policy: Partial<OwnPolicy> = {}): Promise<void> {
-  const { api, me } = signedIn({ policy: ownPolicy(policy) });
+async function open(policy: Partial<OwnPolicy> = {}, clusterVersion = 6): Promise<void> {
+  const { api, me } = signedIn({ policy: ownPolicy(policy), cluster_version: clusterVersion });
   server.respond('POST /api/meeting', { id: 'meeting_1' });
   render(MeetingForm, { scheduling: new Scheduling(api), me });
   await fill({ 'schedule-title': 'Algebra' });
@@ -94,4 +94,23 @@ it('offers no kind that a lock rules out', async () => {
     locked: ['attendee_permissions.unmute'],
   });
   expect(['meeting', 'lecture', 'webinar'].map((kind) => input(`kind-${kind}`).disabled)).toEqual([true, false, false]);
+});
+
+it.each([
+  [6, true],
+  [5, false],
+])('gives a webinar a backstage only if the cluster has one: version %i', async (version, backstage) => {
+  await open({}, version);
+  await click('kind-webinar');
+  expect(textsOf('webinar-fields')).toHaveLength(Number(backstage));
+  await click('schedule-save');
+  expect(await server.received('POST /api/meeting')).toMatchObject({ webinar: { backstage } });
+});
+
+it('keeps a registration, and shows it, when the kind changes', async () => {
+  await open();
+  await click('kind-webinar');
+  await user.selectOptions(screen.getByTestId('registration-mode'), 'approval');
+  await click('kind-lecture');
+  expect(await valueOf('registration-mode')).toBe('approval');
 });

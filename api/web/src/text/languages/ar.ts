@@ -2521,6 +2521,7 @@ export const portal: PortalTexts = {
       passwordSet: 'مطلوبة من غير المدعوين',
       passwordOnce: 'تُعرض الآن فقط، وتتضمّنها الدعوة التي تنسخها الآن.',
       noPassword: 'لا توجد',
+      registered: 'الأشخاص المسجلون',
     },
     features: {
       title: 'الميزات',

@@ -2646,6 +2646,7 @@ export const portal: PortalTexts = {
       passwordSet: 'Erforderlich, außer für Eingeladene',
       passwordOnce: 'Es wird nur jetzt angezeigt. Wenn Sie die Einladung jetzt kopieren, ist es darin enthalten.',
       noPassword: 'Keines',
+      registered: 'Wer sich zum Meeting anmeldet',
     },
     features: {
       title: 'Funktionen',

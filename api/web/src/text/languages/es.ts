@@ -2642,6 +2642,7 @@ export const portal: PortalTexts = {
       passwordSet: 'Obligatoria, salvo para los invitados',
       passwordOnce: 'Solo se muestra esta vez. Si copia la invitación ahora, la incluirá.',
       noPassword: 'Ninguna',
+      registered: 'Quienes se inscriban',
     },
     features: {
       title: 'Funciones',

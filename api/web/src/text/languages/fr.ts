@@ -2675,6 +2675,7 @@ export const portal: PortalTexts = {
       passwordSet: 'Requis, sauf pour les personnes conviées',
       passwordOnce: 'Il n’est affiché que cette fois. Si vous copiez l’invitation maintenant, il y figurera.',
       noPassword: 'Aucun',
+      registered: 'Les personnes inscrites',
     },
     features: {
       title: 'Fonctionnalités',

@@ -2500,6 +2500,7 @@ export const portal: PortalTexts = {
       passwordSet: '必須（招待された人を除く）',
       passwordOnce: '表示されるのは今回だけです。今コピーする招待状にはパスワードが含まれます。',
       noPassword: 'なし',
+      registered: '登録した人',
     },
     features: {
       title: '機能',

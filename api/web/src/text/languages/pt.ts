@@ -2621,6 +2621,7 @@ export const portal: PortalTexts = {
       passwordSet: 'Obrigatória, exceto para convidados',
       passwordOnce: 'Ela só é mostrada desta vez. Se você copiar o convite agora, ela estará incluída.',
       noPassword: 'Nenhuma',
+      registered: 'Quem se inscrever',
     },
     features: {
       title: 'Recursos',

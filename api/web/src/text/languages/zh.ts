@@ -2408,6 +2408,7 @@ export const portal: PortalTexts = {
       passwordSet: '需要，受邀者除外',
       passwordOnce: '密码仅显示这一次。现在复制的邀请中会包含密码。',
       noPassword: '无',
+      registered: '已报名的人',
     },
     features: {
       title: '功能',
