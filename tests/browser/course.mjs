@@ -2,18 +2,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { endMeeting, eventually, newPage, signedIn, until } from './lib/browser.mjs';
+import { endMeeting, eventually, newPage, until } from './lib/browser.mjs';
 import { smallCamera } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { isInCall } from './lib/panels.mjs';
 import { chooseFile, pdfFile } from './lib/pdf.mjs';
 import { runCommand } from './lib/process.mjs';
-import { ask } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { byId, click, find, keepDownloads, says } from './lib/steps.mjs';
 import { has, present, showPanel, showsSlide, startRecording } from './lib/stories.mjs';
 
-const NAMES = { tess: 'Tess Varga', uma: 'Uma Rao', kim: 'Kim Berg', sam: 'Sam Okafor', lea: 'Lea Sato', root: 'Ada' };
+const NAMES = { root: 'Ada', tess: 'Tess Varga', uma: 'Uma Rao', kim: 'Kim Berg', sam: 'Sam Okafor', lea: 'Lea Sato' };
+const PASSWORD = 'correct horse';
 /** The weeks of the term, of which one is cancelled. */
 const WEEKS = Array.from({ length: 31 }, (_, index) => index + 1);
 const [RECORDED, CANCELLED, SUBSTITUTED, ENROLLED] = [3, 7, 10, 12];
@@ -24,40 +24,62 @@ const shared = useCluster(1, ['--faults']);
 
 const studentsIn = (week) => ['kim', ...(week % 5 === 0 ? ['sam'] : []), ...(week >= ENROLLED && week % 4 === 0 ? ['lea'] : [])];
 
+const addressOf = (user) => `${user}@school.example`;
+
 /** In the page: it joins without devices, which saves CPU time. */
 function turnOffDevices() {
   if (localStorage.getItem('plenary.prefs') === null) localStorage.setItem('plenary.prefs', '{"cameraOn":false,"micOn":false}');
 }
 
-async function startCourse() {
+/** Returns a page for each person, and a function that sends a request with its cookie. */
+async function createAccounts(origin) {
   const { cluster, browser } = shared;
-  const [{ origin }] = cluster.nodes;
-  const [tokens, pages, problems] = [{}, {}, []];
+  const pages = {};
+  async function send(user, method, path, data) {
+    const response = await pages[user].request.fetch(`${origin}/api/${path}`, { method, data, headers: { origin } });
+    assert.ok(response.ok(), `${method} ${path}: ${await response.text()}`);
+    return (await response.json()).data;
+  }
   for (const [user, name] of Object.entries(NAMES)) {
-    const options = ['--user', user, '--name', name, '--type', user === 'root' ? 'admin' : 'member', '--minutes', String(300 * 24 * 60)];
-    tokens[user] = (await runCommand('token', 'user', ...options, '--data-dir', cluster.data(1))).trim();
     pages[user] = await newPage(browser, { reducedMotion: 'reduce', timezoneId: 'UTC', deviceScaleFactor: process.env.SCREENSHOTS ? 1 : 0.5 });
-    await Promise.all([smallCamera(pages[user]), signedIn(tokens[user])(pages[user]), ...[turnOffDevices, keepDownloads].map((script) => pages[user].addInitScript(script))]);
-    // This puts them into the user directory.
-    await ask('GET', origin, '/api/me', { token: tokens[user] });
+    await Promise.all([smallCamera(pages[user]), ...[turnOffDevices, keepDownloads].map((script) => pages[user].addInitScript(script))]);
+    const email = addressOf(user);
+    const { link } = user === 'root' ? JSON.parse(await runCommand('init', '--data-dir', cluster.data(1), '--json')) : await send('root', 'POST', 'auth/invitations', { email });
+    await send(user, 'POST', 'auth/accept', { invitation: link.split(/[/#]/u).at(-1), name, email, password: PASSWORD });
+  }
+  return { pages, send };
+}
+
+async function startCourse() {
+  const { cluster } = shared;
+  const [{ origin }] = cluster.nodes;
+  const { pages, send } = await createAccounts(origin);
+  const [problems, signedIn] = [[], new Set()];
+  /** A session doesn't last the term. */
+  async function signIn(user) {
+    if (!signedIn.has(user)) await send(user, 'POST', 'auth/login', { email: addressOf(user), password: PASSWORD });
+    signedIn.add(user);
   }
   const first = Math.ceil(Date.now() / DAY_MS) * DAY_MS + 3 * DAY_MS + 10 * 3_600_000;
   const at = (minutes) => new Date(first + minutes * 60_000).toISOString();
   const recurrence = { rrule: `FREQ=WEEKLY;COUNT=${WEEKS.length}`, timezone: 'UTC' };
-  const body = { meeting_name: 'Optics', meeting_start_time: at(0), meeting_end_time: at(90), recurrence, participants: ['kim', 'sam'] };
-  const { id } = await ask('POST', origin, '/api/meeting', { token: tokens.tess, body });
+  const features = { breakout_rooms_enabled: true };
+  const body = { meeting_name: 'Optics', meeting_start_time: at(0), meeting_end_time: at(90), recurrence, features, participants: ['kim', 'sam'].map(addressOf) };
+  const { id } = await send('tess', 'POST', 'meeting', body);
   let offsetMs = 0;
   return {
     pages,
     problems,
     look: async (page, view) => void problems.push(...(await inspect(page, view))),
-    request: (user, method, path, body) => ask(method, origin, `/api/meeting/${id}${path}`, { token: tokens[user], body }),
+    request: (user, method, path, body) => signIn(user).then(() => send(user, method, `meeting/${id}${path}`, body)),
     /** Sets the clock to so many days after the start of a week's date. */
     async travel(week, days) {
       offsetMs = first + (7 * (week - 1) + days) * DAY_MS - Date.now();
       await cluster.setClock(1, Math.round(offsetMs / 1000));
+      signedIn.clear();
     },
     async open(user, path) {
+      await signIn(user);
       await pages[user].clock.setSystemTime(Date.now() + offsetMs);
       await pages[user].goto(origin + (path.startsWith('/admin') ? path : `/m/${id}${path}`));
       return pages[user];
@@ -90,6 +112,7 @@ async function prepare({ open, look }, week) {
 
 async function enter({ open }, user) {
   const page = await open(user, '');
+  await byId(page, 'name').fill(NAMES[user]);
   await click(page, 'join');
   await isInCall(page, user);
   return page;
@@ -122,7 +145,7 @@ async function teach(course, week) {
   if (week === RECORDED) await record(course, host, kim);
   await showPanel(host, 'activities');
   await click(host, 'tab-polls');
-  await click(host, 'open-poll');
+  await click(host, 'start-poll');
   await byId(host, 'poll', '[data-status=open]').getByText(`Was week ${week} clear?`).waitFor();
   await showPanel(kim, 'activities');
   await click(kim, 'tab-polls');
@@ -229,8 +252,8 @@ test('a course keeps each of its 30 dates', { timeout: 1_500_000 }, async () => 
       await cancel(course);
       continue;
     }
-    if (week === SUBSTITUTED) await course.request('tess', 'PATCH', '', { co_hosts: ['uma'] });
-    if (week === ENROLLED) await course.request('tess', 'POST', '/participants', { participants: ['lea'] });
+    if (week === SUBSTITUTED) await course.request('tess', 'PATCH', '', { co_hosts: [addressOf('uma')] });
+    if (week === ENROLLED) await course.request('tess', 'POST', '/participants', { participants: [addressOf('lea')] });
     await prepare(course, week);
     await course.travel(week, 0);
     await teach(course, week);

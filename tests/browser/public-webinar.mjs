@@ -30,6 +30,9 @@ function keepReceived() {
 
 const hasReceived = (page, text) => page.evaluate((text) => window.received.some((one) => one.includes(text)), text);
 
+/** Only the fragment is new, so the page reloads itself, and the drivers' `goto` would fail. */
+const follow = (page, link) => page.evaluate((link) => void setTimeout(() => location.assign(link)), link);
+
 async function plan(site) {
   const { host, look } = site;
   await schedule(site, 'webinar', async () => {
@@ -56,8 +59,7 @@ async function register({ open, mail, meeting, look }, name, address) {
 
   const link = await mail.link(address, /#confirm=/u);
   assert.ok(!JSON.stringify(mail.to(address)).includes(name), 'a stranger chooses no text of the first mail');
-  await page.goto('about:blank');
-  await page.goto(link);
+  await follow(page, link);
   await click(page, 'confirm-registration');
   await eventually('the registration waits', page, () => document.querySelector('h1')?.textContent.includes('Waiting for approval'));
   return page;
@@ -108,7 +110,7 @@ async function askAndAnswer({ host, look }, panellist, attendee) {
   await byId(attendee, 'question-text').fill('Why are sunsets red?');
   await click(attendee, 'ask');
   await says(attendee, 'question', 'Waiting for review');
-  await byId(host, 'approve-question').waitFor();
+  await says(host, 'question', 'Zoë Müller');
   await look(host, 'public-review');
   assert.equal(await has(panellist, '[data-testid=question]'), false);
   await click(host, 'approve-question');
@@ -134,8 +136,7 @@ story('a public webinar', async (site) => {
   const link = await decide(site);
 
   await joinAsHost(site);
-  await zoe.goto('about:blank');
-  await zoe.goto(link);
+  await follow(zoe, link);
   await click(zoe, 'join');
   await byId(zoe, 'waiting').waitFor();
   const pat = await open(await mail.link(PANELLIST, /#invitation=/u));

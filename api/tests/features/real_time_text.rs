@@ -28,7 +28,7 @@ impl Person {
     async fn send(&mut self, mut fields: Value) -> String {
         (fields["type"], fields["line"]) = ("real_time_text".into(), 1.into());
         let reply = self.client.ask(fields).await;
-        text(reply.get("code").unwrap_or(&reply["type"]))
+        text(reply.get("code").unwrap_or_else(|| &reply["type"]))
     }
 
     async fn finish(&mut self, line: &str) -> String {

@@ -138,8 +138,7 @@ async fn a_stranger_learns_nothing_and_can_send_neither_their_words_nor_many_ema
     assert_eq!(mails.len(), 3);
     assert!(!format!("{mails:?}").contains("pills"), "{mails:?}");
 
-    let token =
-        lesson.join_with(&lesson.register("amy@example.org").await["invitation"].as_str().unwrap().to_owned()).await;
+    let token = lesson.join_with(lesson.register("amy@example.org").await["invitation"].as_str().unwrap()).await;
     for path in ["/registrations", "/registrations/export", "/participants", "/invitees", ""] {
         let token = token.json()["data"]["access_token"].take();
         let answer =

@@ -57,6 +57,8 @@ export interface MeetingPreview {
   denied?: PermissionName[];
   /** The name of our account, if a join would use it in place of the one that we give. */
   accountName?: string;
+  /** The name under which we have registered, if we have come with the personal link. */
+  registeredName?: string;
   /** The short code to pass on. */
   code: string | undefined;
   /** We can't join without signing in. */
@@ -373,6 +375,7 @@ export class Api {
       participant,
       ...(data.denied && { denied: data.denied.filter((name) => name !== undefined) }),
       ...(typeof data.account_name === 'string' && { accountName: data.account_name }),
+      ...(typeof data.registered_name === 'string' && { registeredName: data.registered_name }),
       code: data.code,
       needsAccount: data.needs_account === true,
       ...(data.registration && { registration: data.registration as RegistrationNotice }),

@@ -1654,6 +1654,8 @@ export interface MeetingPreview {
   needs_password: boolean;
   /** The caller's existing participant record. */
   participant: OwnParticipant | null;
+  /** The name under which the owner of a personal link has registered. */
+  registered_name?: string;
   /** Present if the caller can't join without registering. */
   registration?: RegistrationNotice;
   /** The request had a user token or the web client's cookie. */

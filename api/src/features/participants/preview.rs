@@ -80,6 +80,9 @@ pub(crate) struct MeetingPreview {
     /// Present if the caller can't choose a name, and joins under this one.
     #[serde(skip_serializing_if = "Option::is_none")]
     account_name: Option<String>,
+    /// The name under which the owner of a personal link has registered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    registered_name: Option<String>,
     /// The planned start; for a series, that of the current or the next occurrence.
     start_time: Option<Timestamp>,
     end_time: Option<Timestamp>,
@@ -189,6 +192,9 @@ pub(super) async fn read(
         streaming: state.stream(id).is_some() && visitor.sees_time,
         denied: if visitor.sees_time { denied_to(&state, meeting, &standing) } else { Vec::new() },
         account_name: joiner.user().and_then(|user| account_name(&state, meeting, user)).filter(|_| visitor.sees_time),
+        registered_name: invitee
+            .as_ref()
+            .and_then(|guest| Some(state.registrant(id, guest.email.as_ref()?)?.name.clone())),
         start_time,
         end_time,
         last_ended_at: meeting.ended_at.filter(|_| visitor.sees_time),

@@ -1,10 +1,9 @@
 <script lang="ts">
   // Lists all breakout rooms. Hosts manage them; others see their members and can join one.
-  import { canModerate } from '@plenary/client';
+  import { canModerate, type WhiteboardInfo, type WhiteboardList } from '@plenary/client';
 
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
-  import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import NewRooms from './NewRooms.svelte';
@@ -17,7 +16,7 @@
     breakouts: BreakoutState;
     roster: Roster;
     permissions: Permissions;
-    whiteboards: WhiteboardState;
+    whiteboards: { list: readonly WhiteboardInfo[]; client: WhiteboardList };
     /** Called when the user has joined a room, or shows a group's result. */
     onentered: () => void;
   }

@@ -4,7 +4,7 @@
 
   import { ignoreFailedRequest } from '../../rest/errors';
   import { Requests } from '../../rest/requests.svelte';
-  import { dayOf, todayFirst } from '../preparation/today';
+  import { dayOf, todayFirst } from '../../ui/planned-dates';
   import type { BreakoutState } from './breakouts.svelte';
   import { roomPanelText } from './en-live';
 
@@ -37,3 +37,9 @@
   </button>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 {/if}
+
+<style>
+  button {
+    padding-block: 0.6rem;
+  }
+</style>

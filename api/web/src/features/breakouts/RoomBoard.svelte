@@ -1,6 +1,6 @@
 <script lang="ts">
   // The hosts' board of breakout rooms. Hosts move people by dragging them or through their menu.
-  import type { Member } from '@plenary/client';
+  import type { Member, WhiteboardInfo, WhiteboardList } from '@plenary/client';
   import { SvelteMap } from 'svelte/reactivity';
 
   import { Requests } from '../../rest/requests.svelte';
@@ -11,7 +11,6 @@
   import { menuText } from '../moderation/en';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
-  import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import type { BreakoutState } from './breakouts.svelte';
   import { breakoutsText } from './en';
   import { roomPanelText } from './en-live';
@@ -21,7 +20,7 @@
     breakouts: BreakoutState;
     roster: Roster;
     permissions: Permissions;
-    whiteboards: WhiteboardState;
+    whiteboards: { list: readonly WhiteboardInfo[]; client: WhiteboardList };
     onentered: () => void;
   }
 

@@ -28,7 +28,7 @@ export const roomPanelText = {
     shuffle: 'Shuffle everyone',
     download: 'Download attendance',
     result: 'Show result',
-    resultOf: (room: string) => `Show the result of ${room} to everyone`,
+    resultOf: (room: string) => `Show result of ${room} to everyone`,
   },
   control: {
     time: 'Time limit',

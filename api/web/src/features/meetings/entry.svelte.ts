@@ -114,7 +114,9 @@ export class Entry {
     const { name } = loadPrefs();
     // Don't suggest the browser's last used name if it may belong to a different remembered person.
     const isOthers = preview?.signedIn !== true && rememberedPeople(meeting).some((one) => one.name === name);
-    this.name = person ? (preview?.participant?.name ?? person.name) : (tokenName ?? (isOthers ? '' : name));
+    this.name = person
+      ? (preview?.participant?.name ?? person.name)
+      : (tokenName ?? preview?.registeredName ?? (isOthers ? '' : name));
     this.preview = preview;
     if (preview === undefined) return;
     if (person && api.userToken === undefined && !acceptsRejoinToken(preview)) {

@@ -10,7 +10,7 @@
   import type { MenuAction } from '../../ui/menu-item';
   import { menuText, waitingText } from '../moderation/en';
   import { markedName } from '../participants/guests';
-  import { dayOf } from '../preparation/today';
+  import { dayOf } from '../../ui/planned-dates';
   import { pollsText } from './en';
   import { pollPanelText as words } from './en-live';
   import { actionsOf, type PollAction } from './poll-actions';

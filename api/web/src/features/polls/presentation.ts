@@ -1,7 +1,7 @@
 // Orders polls and their results for display. Pure.
 import type { PollInfo } from '@plenary/client';
 
-import { todayFirst } from '../preparation/today';
+import { todayFirst } from '../../ui/planned-dates';
 
 const ORDER = { open: 0, draft: 1, closed: 2 };
 

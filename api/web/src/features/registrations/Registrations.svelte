@@ -138,6 +138,10 @@
 {/if}
 
 <style>
+  li > :first-child {
+    flex-basis: 14rem;
+  }
+
   small {
     display: block;
   }

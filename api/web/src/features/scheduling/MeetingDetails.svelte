@@ -16,7 +16,7 @@
   import SecretCard from '../encryption/SecretCard.svelte';
   import PasswordLink from '../meetings/PasswordLink.svelte';
   import { deniedIn, kindOf } from '../moderation/presets';
-  import { isPlannedFor } from '../preparation/dates';
+  import { isPlannedFor } from '../../ui/planned-dates';
   import Materials from '../preparation/Materials.svelte';
   import { Prepared } from '../preparation/prepared.svelte';
   import Registrations from '../registrations/Registrations.svelte';

@@ -11,7 +11,7 @@
   import { portalText } from '../../text/portal';
   import { dateTime, range } from '../../text/time';
   import Dialog from '../../ui/Dialog.svelte';
-  import { isPlannedFor } from '../preparation/dates';
+  import { isPlannedFor } from '../../ui/planned-dates';
   import { preparationText } from '../preparation/en-portal';
   import Materials from '../preparation/Materials.svelte';
   import type { Materials as Found, Prepared } from '../preparation/prepared.svelte';

@@ -6,7 +6,7 @@
   import Icon from '../../ui/Icon.svelte';
   import { keepFocus } from '../../ui/keep-focus';
   import { hasFiles } from '../files/dropped-files';
-  import { dayOf } from '../preparation/today';
+  import { dayOf } from '../../ui/planned-dates';
   import type { SlideImport } from './import.svelte';
   import { PDF_MEGABYTES } from './refusal';
   import { slideTexts } from './texts.svelte';

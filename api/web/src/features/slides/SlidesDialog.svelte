@@ -10,7 +10,7 @@
   import EncryptionNote from '../encryption/EncryptionNote.svelte';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
-  import { todayFirst } from '../preparation/today';
+  import { todayFirst } from '../../ui/planned-dates';
   import { mayAddSlides, mayPresent } from '../whiteboards/decks';
   import { whiteboardsText } from '../whiteboards/en';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';

@@ -261,7 +261,7 @@ impl State {
         let has_come = record.joined_at.is_some() || record.status == ParticipantStatus::Removed;
         if is_invited || has_come {
             let has_left = !is_invited && record.status == ParticipantStatus::Left;
-            let lapsed_at = record.lapsed_at.or(has_left.then_some(self.now));
+            let lapsed_at = record.lapsed_at.or_else(|| has_left.then_some(self.now));
             self.put_participant(Participant { registered_at: None, lapsed_at, ..record });
         } else {
             self.remove_participant(meeting.id, record.id);

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { isPlannedFor } from './dates';
-import { todayFirst } from './today';
+import { isPlannedFor, todayFirst } from './planned-dates';
 
 const [MONDAY, LATER, FRIDAY] = ['2027-03-01T10:00:00Z', '2027-03-01T14:00:00Z', '2027-03-05T10:00:00Z'];
 
