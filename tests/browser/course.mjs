@@ -10,7 +10,7 @@ import { chooseFile, pdfFile } from './lib/pdf.mjs';
 import { runCommand } from './lib/process.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { byId, click, find, keepDownloads, says } from './lib/steps.mjs';
-import { has, present, showPanel, showsSlide, startRecording } from './lib/stories.mjs';
+import { present, showPanel, showsSlide, startRecording } from './lib/stories.mjs';
 
 const NAMES = { root: 'Ada', tess: 'Tess Varga', uma: 'Uma Rao', kim: 'Kim Berg', sam: 'Sam Okafor', lea: 'Lea Sato' };
 const PASSWORD = 'correct horse';
@@ -70,6 +70,7 @@ async function startCourse() {
   return {
     pages,
     problems,
+    dayOf: (week) => at((week - 1) * 7 * 24 * 60).slice(0, 10),
     look: async (page, view) => void problems.push(...(await inspect(page, view))),
     request: (user, method, path, body) => signIn(user).then(() => send(user, method, `meeting/${id}${path}`, body)),
     /** Sets the clock to so many days after the start of a week's date. */
@@ -231,7 +232,7 @@ async function checkAttendance({ open, look }) {
   await eventually('the table is saved', page, () => window.downloads[0]?.trim().split('\n').length === 6);
 }
 
-async function followUpComplaint({ open, look }) {
+async function followUpComplaint({ open, look, dayOf }) {
   const page = await open('root', '/admin/users?q=Sam');
   await page.getByRole('row', { name: NAMES.sam }).getByTestId('user-actions').click();
   await click(page, 'user-calls');
@@ -239,8 +240,7 @@ async function followUpComplaint({ open, look }) {
   assert.equal(await page.locator('[data-testid=calls] a').count(), HELD.filter((week) => studentsIn(week).includes('sam')).length);
   await look(page, 'course-calls');
   await click(page, 'calls', ' a');
-  await says(page, 'quality', NAMES.sam);
-  assert.equal(await has(page, '[data-testid=quality-day]'), true);
+  assert.equal(await byId(page, 'quality-day').inputValue(), dayOf(30));
   await look(page, 'course-quality');
 }
 

@@ -31,6 +31,7 @@ fn request(kind: &str, whiteboard: &str) -> Value {
         "hand" => json!({"raised": true}),
         "attributes" => json!({"attributes": {"seat": "12"}}),
         "react" => json!({"reaction": "👏"}),
+        "real_time_text" => json!({"line": 1, "text": "Hi"}),
         "rest" => json!({"path": "hands"}),
         "data" => json!({"topic": "pointer"}),
         "e2ee" => json!({"messages": [{"data": "AQID"}]}),

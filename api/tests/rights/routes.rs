@@ -109,7 +109,7 @@ pub(crate) async fn actual() -> Table {
     let paths = paths.filter(|path| !path.contains("/{document_id}"));
     // No caller here is an application or its user, so the tests in `join_links` cover those.
     let paths = paths.filter(|path| !path.ends_with("/join-links") && !path.ends_with("/link-session"));
-    // This meeting takes no registrations and has its rooms open, so `registrations` and `courses` cover those.
+    // This meeting takes no registrations and has no prepared groups, so `registrations` and `courses` cover those.
     let paths = paths.filter(|path| !path.contains("/registrations") && !path.ends_with("/planned-groups/use"));
     assert_eq!(Vec::from_iter(paths.filter(|path| !path.starts_with("/api/nodes"))), ["/api/auth/password"]);
     actual

@@ -137,11 +137,10 @@ async fn update(
     request: ParticipantRequest,
     body: JsonObject,
 ) -> Result<QuestionResponse, Problem> {
-    let local = request.check(Action::TakePart).await?;
-    let is_panellist = is_panellist(&request, &local);
-    if !is_panellist {
-        request.check(Action::ManageActivities).await?;
-    }
+    let denial = request.check(Action::ManageActivities).await.err();
+    let is_panellist =
+        denial.is_some() && request.check(Action::TakePart).await.is_ok_and(|state| is_panellist(&request, &state));
+    denial.filter(|_| !is_panellist).map_or(Ok(()), Err)?;
     let (status, answer) = body.read_update(read_update)?;
     let state =
         if is_panellist { check_answer(&request, id, status).await? } else { check_manager(&request, id).await? };

@@ -101,16 +101,11 @@
       save={() => download('joins.csv', 'visits')}
     />
   {/snippet}
-  <div class="wrap-row">
-    <SearchField label={words.search} value={search} onsearch={find} />
-    <label class="flex-row">
-      {words.series.order}
-      <select
-        class="text-input"
-        bind:value={isByTime}
-        data-testid="attendance-order"
-        onchange={() => void attended.reload()}
-      >
+  <div class="form-row">
+    <SearchField hasCaption label={words.search} value={search} onsearch={find} />
+    <label class="field">
+      <span>{words.series.order}</span>
+      <select bind:value={isByTime} data-testid="attendance-order" onchange={() => void attended.reload()}>
         <option value={false}>{words.series.orders.name}</option>
         <option value={true}>{words.series.orders.attended}</option>
       </select>
@@ -166,10 +161,6 @@
 {/if}
 
 <style>
-  select {
-    inline-size: auto;
-  }
-
   .person {
     gap: 0.7rem;
     overflow-wrap: anywhere;

@@ -51,11 +51,11 @@
       {#snippet actions()}
         <DownloadButton label={portalText.portal.downloadCsv} testid="download-series" isPrimary save={download} />
       {/snippet}
-      <div class="wrap-row">
-        <SearchField label={attendanceText.search} value={search} onsearch={(text) => (search = text)} />
-        <label class="flex-row">
-          {words.order}
-          <select class="text-input" bind:value={order} data-testid="series-order">
+      <div class="form-row">
+        <SearchField hasCaption label={attendanceText.search} value={search} onsearch={(text) => (search = text)} />
+        <label class="field">
+          <span>{words.order}</span>
+          <select bind:value={order} data-testid="series-order">
             {#each ORDERS as one (one)}<option value={one}>{words.orders[one]}</option>{/each}
           </select>
         </label>
@@ -133,9 +133,5 @@
 
   tbody th {
     font-weight: normal;
-  }
-
-  select {
-    inline-size: auto;
   }
 </style>
