@@ -52,7 +52,7 @@ pub(crate) fn endpoints() -> [Endpoint; 7] {
             .body(read_question)
             .limited_as(LimitedAction::Message)
             .description("Requires an open session on `/ws`. Nobody can find out who asks an anonymous question."),
-        Endpoint::patch(QUESTION, "Approve, answer or dismiss a question", take_part, update).body(read_update).description(
+        Endpoint::patch(QUESTION, "Approve, answer or dismiss a question", Access::Custom(Action::ManageActivities), update).body(read_update).description(
             "A written `answer` also sets `status` to `answered`. For a question that was answered live, set \
                 only `status`. `open` approves a pending question. This is for hosts and co-hosts; with \
                 `webinar.presenters_answer`, presenters can answer the questions that attendees see.",
