@@ -8,6 +8,7 @@ import type { Permissions } from '../features/moderation/permissions.svelte';
 import type { Roster } from '../features/participants/roster.svelte';
 import { handsText } from '../features/reactions/en';
 import type { ReactionState } from '../features/reactions/reactions.svelte';
+import { webinarText } from '../features/webinars/en-live';
 import { stageActions } from '../features/webinars/stage-actions';
 import type { WebinarState } from '../features/webinars/webinar.svelte';
 import { savePrefs } from '../storage/prefs';
@@ -75,7 +76,7 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
   };
   const takeFloor: MenuAction = {
     name: 'take-floor',
-    label: menuText.floor.take,
+    label: webinarText.floor.take,
     icon: 'mic-off',
     run: () => hostControls.mute([member.id]),
   };

@@ -3,7 +3,6 @@
   import { isMuted, type Member } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
-  import { menuText } from '../../features/moderation/en';
   import { peopleText } from '../../features/participants/en';
   import PersonName from '../../features/participants/PersonName.svelte';
   import type { Roster } from '../../features/participants/roster.svelte';
@@ -48,7 +47,7 @@
   <PersonName
     {roster}
     {member}
-    note={member.stage === 'invited' ? webinarText.isInvited : hasFloor ? menuText.floor.has : undefined}
+    note={member.stage === 'invited' ? webinarText.isInvited : hasFloor ? webinarText.floor.has : undefined}
   />
   <QualityIndicator {roster} participant={member.id} />
   {#if handPlace > 0}
@@ -76,7 +75,7 @@
   {#if onfloor}
     <IconButton
       icon={hasFloor ? 'mic-off' : 'mic'}
-      label={(hasFloor ? menuText.floor.takeFrom : menuText.floor.give)(roster.nameOf(member))}
+      label={(hasFloor ? webinarText.floor.takeFrom : webinarText.floor.give)(roster.nameOf(member))}
       look="hover-fill"
       testid={hasFloor ? 'take-floor-back' : 'give-floor'}
       onclick={() => onfloor(member)}

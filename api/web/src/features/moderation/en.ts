@@ -13,12 +13,6 @@ export const menuText = translated('menu', {
   newName: (name: string) => `New name for ${name}`,
   stop: { microphone: 'Mute', camera: 'Turn off camera', screen: 'Stop screen sharing' },
   ask: { microphone: 'Ask to unmute', camera: 'Ask to turn on camera', screen: 'Ask to share screen' },
-  floor: {
-    give: (name: string) => `Allow ${name} to talk`,
-    takeFrom: (name: string) => `Stop allowing ${name} to talk`,
-    take: 'Stop allowing to talk',
-    has: 'Allowed to talk',
-  },
   makeRole: { host: 'Make host', co_host: 'Make co-host', presenter: 'Make presenter', attendee: 'Make attendee' },
   toWaitingRoom: 'Move to waiting room',
   remove: 'Remove',

@@ -10,6 +10,7 @@
   import Icon from '../../ui/Icon.svelte';
   import type { MenuAction } from '../../ui/menu-item';
   import GuestMark from '../participants/GuestMark.svelte';
+  import { webinarText } from '../webinars/en-live';
   import { questionsText } from './en';
   import type { QuestionState } from './questions.svelte';
 
@@ -155,7 +156,7 @@
           data-testid="approve-question"
           onclick={() => void run(client.restore(question.id))}
         >
-          {questionsText.approve}
+          {webinarText.review.approve}
         </button>
         <button
           type="button"

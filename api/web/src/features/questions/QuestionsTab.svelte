@@ -10,6 +10,7 @@
   import { saveFile } from '../../ui/save-file';
   import type { Permissions } from '../moderation/permissions.svelte';
   import type { Roster } from '../participants/roster.svelte';
+  import { webinarText } from '../webinars/en-live';
   import { questionsText as words } from './en';
   import QuestionCard from './QuestionCard.svelte';
   import type { QuestionState } from './questions.svelte';
@@ -91,7 +92,7 @@
   });
   const reviewing: MenuAction = $derived({
     name: 'toggle-review',
-    label: reviews ? words.turnOffReview : words.turnOnReview,
+    label: reviews ? webinarText.review.turnOffReview : webinarText.review.turnOnReview,
     icon: 'check',
     run: () => void run(questions.review(!reviews)),
   });
@@ -125,7 +126,7 @@
           data-testid="question-anonymous"
         />{words.anonymous}
       </label>{:else}<p class="quiet" data-testid="question-named">{words.named}</p>{/if}
-    {#if reviews && !isHost}<p class="quiet" data-testid="question-reviewed">{words.reviewed}</p>{/if}
+    {#if reviews && !isHost}<p class="quiet" data-testid="question-reviewed">{webinarText.review.reviewed}</p>{/if}
     {#if needsName}<p role="status" data-testid="question-needs-name">{words.needsName}</p>{/if}
     <div class="control-row">
       <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === '' || needsName}>

@@ -3,6 +3,18 @@ import { number } from '../../text/english';
 
 export const webinarText = {
   privacy: 'Other attendees see your name only if you write, go on stage, or turn on your microphone or camera.',
+  floor: {
+    give: (name: string) => `Allow ${name} to talk`,
+    takeFrom: (name: string) => `Stop allowing ${name} to talk`,
+    take: 'Stop allowing to talk',
+    has: 'Allowed to talk',
+  },
+  review: {
+    approve: 'Approve',
+    reviewed: 'A host reviews each question before others see it.',
+    turnOnReview: 'Review questions first',
+    turnOffReview: 'Show questions without review',
+  },
   backstage: {
     notice: "You're backstage. Attendees can't see or hear you, and nothing is recorded.",
     goLive: 'Go live',

@@ -572,12 +572,6 @@ export const call: CallTexts = {
     blockQuestion: (name) => `هل تريد إزالة ${isolate(name)} مع الحظر؟`,
     blockedStay: 'لن يتمكن هذا الشخص من الانضمام مجددًا حتى يلغي أحد المضيفين حظره.',
     guestsReturn: 'يمكن لمن ليس لديهم حساب الانضمام مجددًا باسم آخر. اقفل الاجتماع أو استخدم غرفة الانتظار لمنعهم.',
-    floor: {
-      give: (name) => `السماح لـ ${isolate(name)} بالتحدث`,
-      takeFrom: (name) => `سحب إذن التحدث من ${isolate(name)}`,
-      take: 'سحب إذن التحدث',
-      has: 'لديه إذن بالتحدث',
-    },
   },
   permissions: {
     names: {
@@ -801,10 +795,6 @@ export const call: CallTexts = {
     restore: 'استعادة',
     download: 'تنزيل الأسئلة',
     pending: 'في انتظار المراجعة',
-    approve: 'موافقة',
-    reviewed: 'يراجع المضيف كل سؤال قبل أن يراه الآخرون.',
-    turnOnReview: 'مراجعة الأسئلة أولًا',
-    turnOffReview: 'عرض الأسئلة دون مراجعة',
   },
   files: {
     attach: 'إرفاق ملفات',
@@ -3489,6 +3479,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `رُفضت دعوة ${isolate(name)} إلى المنصة أو سُحبت.`,
     stage: 'على المنصة',
     attendees: (count) => `الحضور (${number(count)})`,
+    floor: {
+      give: (name) => `السماح لـ ${isolate(name)} بالتحدث`,
+      takeFrom: (name) => `سحب إذن التحدث من ${isolate(name)}`,
+      take: 'سحب إذن التحدث',
+      has: 'لديه إذن بالتحدث',
+    },
+    review: {
+      approve: 'موافقة',
+      reviewed: 'يراجع المضيف كل سؤال قبل أن يراه الآخرون.',
+      turnOnReview: 'مراجعة الأسئلة أولًا',
+      turnOffReview: 'عرض الأسئلة دون مراجعة',
+    },
     backstage: {
       notice: 'أنت في الكواليس. لا يراك الحضور ولا يسمعونك، ولا يُسجَّل شيء.',
       goLive: 'بدء البث',

@@ -569,12 +569,6 @@ export const call: CallTexts = {
     blockedStay: 'Die Person kann erst wieder teilnehmen, wenn ein Host die Blockierung aufhebt.',
     guestsReturn:
       'Personen ohne Konto können unter anderem Namen erneut teilnehmen. Sperren Sie das Meeting oder nutzen Sie den Warteraum, um das zu verhindern.',
-    floor: {
-      give: (name) => `${name} das Wort erteilen`,
-      takeFrom: (name) => `${name} das Wort entziehen`,
-      take: 'Das Wort entziehen',
-      has: 'Hat das Wort',
-    },
   },
   permissions: {
     names: {
@@ -806,10 +800,6 @@ export const call: CallTexts = {
     restore: 'Wiederherstellen',
     download: 'Fragen herunterladen',
     pending: 'Wartet auf Freigabe',
-    approve: 'Freigeben',
-    reviewed: 'Ein Host prüft jede Frage, bevor andere sie sehen.',
-    turnOnReview: 'Fragen zuerst prüfen',
-    turnOffReview: 'Fragen ohne Prüfung zeigen',
   },
   files: {
     attach: 'Dateien anhängen',
@@ -3644,6 +3634,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `Die Einladung auf die Bühne an ${name} wurde abgelehnt oder zurückgezogen.`,
     stage: 'Auf der Bühne',
     attendees: (count) => `Teilnehmer (${number(count)})`,
+    floor: {
+      give: (name) => `${name} das Wort erteilen`,
+      takeFrom: (name) => `${name} das Wort entziehen`,
+      take: 'Das Wort entziehen',
+      has: 'Hat das Wort',
+    },
+    review: {
+      approve: 'Freigeben',
+      reviewed: 'Ein Host prüft jede Frage, bevor andere sie sehen.',
+      turnOnReview: 'Fragen zuerst prüfen',
+      turnOffReview: 'Fragen ohne Prüfung zeigen',
+    },
     backstage: {
       notice: 'Sie sind backstage. Die Teilnehmenden sehen und hören Sie nicht, und nichts wird aufgezeichnet.',
       goLive: 'Live gehen',

@@ -552,12 +552,6 @@ export const call: CallTexts = {
     blockedStay: 'No podrá volver a unirse hasta que un anfitrión quite el bloqueo.',
     guestsReturn:
       'Las personas sin cuenta pueden volver con otro nombre. Para evitarlo, bloquee la reunión o use la sala de espera.',
-    floor: {
-      give: (name) => `Dar la palabra a ${name}`,
-      takeFrom: (name) => `Retirar la palabra a ${name}`,
-      take: 'Retirar la palabra',
-      has: 'Tiene la palabra',
-    },
   },
   permissions: {
     names: {
@@ -791,10 +785,6 @@ export const call: CallTexts = {
     restore: 'Restaurar',
     download: 'Descargar preguntas',
     pending: 'Pendiente de revisión',
-    approve: 'Aprobar',
-    reviewed: 'Un anfitrión revisa cada pregunta antes de que la vean los demás.',
-    turnOnReview: 'Revisar antes las preguntas',
-    turnOffReview: 'Mostrar las preguntas sin revisión',
   },
   files: {
     attach: 'Adjuntar archivos',
@@ -3641,6 +3631,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `La invitación al escenario para ${name} se rechazó o se retiró.`,
     stage: 'En el escenario',
     attendees: (count) => `Asistentes (${number(count)})`,
+    floor: {
+      give: (name) => `Dar la palabra a ${name}`,
+      takeFrom: (name) => `Retirar la palabra a ${name}`,
+      take: 'Retirar la palabra',
+      has: 'Tiene la palabra',
+    },
+    review: {
+      approve: 'Aprobar',
+      reviewed: 'Un anfitrión revisa cada pregunta antes de que la vean los demás.',
+      turnOnReview: 'Revisar antes las preguntas',
+      turnOffReview: 'Mostrar las preguntas sin revisión',
+    },
     backstage: {
       notice: 'Está entre bastidores. Los asistentes no le ven ni le oyen, y no se graba nada.',
       goLive: 'Empezar a emitir',

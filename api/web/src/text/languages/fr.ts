@@ -596,12 +596,6 @@ export const call: CallTexts = {
     blockedStay: 'Cette personne ne pourra pas revenir tant qu’un hôte ne l’aura pas débloquée.',
     guestsReturn:
       'Les personnes sans compte peuvent revenir sous un autre nom. Pour l’éviter, verrouillez la réunion ou utilisez la salle d’attente.',
-    floor: {
-      give: (name) => `Donner la parole à ${name}`,
-      takeFrom: (name) => `Retirer la parole à ${name}`,
-      take: 'Retirer la parole',
-      has: 'A la parole',
-    },
   },
   permissions: {
     names: {
@@ -834,10 +828,6 @@ export const call: CallTexts = {
     restore: 'Rétablir',
     download: 'Télécharger les questions',
     pending: 'En attente de validation',
-    approve: 'Valider',
-    reviewed: 'Un hôte valide chaque question avant sa publication.',
-    turnOnReview: 'Valider les questions',
-    turnOffReview: 'Ne plus valider les questions',
   },
   files: {
     attach: 'Joindre des fichiers',
@@ -3688,6 +3678,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `L’invitation sur scène envoyée à ${name} a été refusée ou retirée.`,
     stage: 'Sur scène',
     attendees: (count) => `Participants (${number(count)})`,
+    floor: {
+      give: (name) => `Donner la parole à ${name}`,
+      takeFrom: (name) => `Retirer la parole à ${name}`,
+      take: 'Retirer la parole',
+      has: 'A la parole',
+    },
+    review: {
+      approve: 'Valider',
+      reviewed: 'Un hôte valide chaque question avant sa publication.',
+      turnOnReview: 'Valider les questions',
+      turnOffReview: 'Ne plus valider les questions',
+    },
     backstage: {
       notice: 'Vous êtes en coulisses. Les participants ne vous voient ni ne vous entendent, et rien n’est enregistré.',
       goLive: 'Passer en direct',

@@ -519,12 +519,6 @@ export const call: CallTexts = {
     blockedStay: 'ホストがブロックを解除するまで再参加できません。',
     guestsReturn:
       'アカウントのない人は別の名前で再参加できます。防ぐには、会議をロックするか待機室を使用してください。',
-    floor: {
-      give: (name) => `${name}の発言を許可`,
-      takeFrom: (name) => `${name}の発言許可を取り消す`,
-      take: '発言許可を取り消す',
-      has: '発言許可あり',
-    },
   },
   permissions: {
     names: {
@@ -748,10 +742,6 @@ export const call: CallTexts = {
     restore: '元に戻す',
     download: '質問をダウンロード',
     pending: '確認待ち',
-    approve: '承認',
-    reviewed: '質問は、ホストが確認してから他の人に表示されます。',
-    turnOnReview: '質問を事前に確認',
-    turnOffReview: '確認せずに質問を表示',
   },
   files: {
     attach: 'ファイルを添付',
@@ -3471,6 +3461,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `${name}さんへのステージの招待は、辞退されたか取り消されました。`,
     stage: '登壇者',
     attendees: (count) => `一般参加者（${number(count)}）`,
+    floor: {
+      give: (name) => `${name}の発言を許可`,
+      takeFrom: (name) => `${name}の発言許可を取り消す`,
+      take: '発言許可を取り消す',
+      has: '発言許可あり',
+    },
+    review: {
+      approve: '承認',
+      reviewed: '質問は、ホストが確認してから他の人に表示されます。',
+      turnOnReview: '質問を事前に確認',
+      turnOffReview: '確認せずに質問を表示',
+    },
     backstage: {
       notice: 'バックステージです。一般参加者には映像も音声も届かず、録画もされません。',
       goLive: '本番を開始',

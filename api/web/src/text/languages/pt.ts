@@ -546,12 +546,6 @@ export const call: CallTexts = {
     blockedStay: 'A pessoa só poderá voltar quando um anfitrião a desbloquear.',
     guestsReturn:
       'Quem não tem conta pode voltar com outro nome. Para impedir isso, bloqueie a reunião ou use a sala de espera.',
-    floor: {
-      give: (name) => `Dar a palavra a ${name}`,
-      takeFrom: (name) => `Retirar a palavra de ${name}`,
-      take: 'Retirar a palavra',
-      has: 'Tem a palavra',
-    },
   },
   permissions: {
     names: {
@@ -781,10 +775,6 @@ export const call: CallTexts = {
     restore: 'Restaurar',
     download: 'Baixar perguntas',
     pending: 'Aguardando revisão',
-    approve: 'Aprovar',
-    reviewed: 'Um anfitrião revisa cada pergunta antes que os outros a vejam.',
-    turnOnReview: 'Revisar as perguntas antes',
-    turnOffReview: 'Mostrar as perguntas sem revisão',
   },
   files: {
     attach: 'Anexar arquivos',
@@ -3619,6 +3609,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `O convite ao palco para ${name} foi recusado ou retirado.`,
     stage: 'No palco',
     attendees: (count) => `Participantes (${number(count)})`,
+    floor: {
+      give: (name) => `Dar a palavra a ${name}`,
+      takeFrom: (name) => `Retirar a palavra de ${name}`,
+      take: 'Retirar a palavra',
+      has: 'Tem a palavra',
+    },
+    review: {
+      approve: 'Aprovar',
+      reviewed: 'Um anfitrião revisa cada pergunta antes que os outros a vejam.',
+      turnOnReview: 'Revisar as perguntas antes',
+      turnOffReview: 'Mostrar as perguntas sem revisão',
+    },
     backstage: {
       notice: 'Você está nos bastidores. Os participantes não veem nem ouvem você, e nada é gravado.',
       goLive: 'Entrar ao vivo',

@@ -505,12 +505,6 @@ export const call: CallTexts = {
     blockQuestion: (name) => `要移出并屏蔽${name}吗？`,
     blockedStay: '在主持人解除屏蔽前，对方无法重新加入。',
     guestsReturn: '没有账号的人可以换个名字重新加入。如需阻止，请锁定会议或开启等候室。',
-    floor: {
-      give: (name) => `允许${name}发言`,
-      takeFrom: (name) => `取消${name}的发言权限`,
-      take: '取消发言权限',
-      has: '已允许发言',
-    },
   },
   permissions: {
     names: {
@@ -737,10 +731,6 @@ export const call: CallTexts = {
     restore: '恢复',
     download: '下载问题',
     pending: '等待审核',
-    approve: '通过',
-    reviewed: '每个问题经主持人审核后才会向其他人显示。',
-    turnOnReview: '先审核问题',
-    turnOffReview: '不经审核显示问题',
   },
   files: {
     attach: '添加附件',
@@ -3334,6 +3324,18 @@ export const live: LiveTexts = {
     invitationEnded: (name) => `对${name}的上台邀请已被拒绝或撤回。`,
     stage: '台上',
     attendees: (count) => `参会者（${number(count)}）`,
+    floor: {
+      give: (name) => `允许${name}发言`,
+      takeFrom: (name) => `取消${name}的发言权限`,
+      take: '取消发言权限',
+      has: '已允许发言',
+    },
+    review: {
+      approve: '通过',
+      reviewed: '每个问题经主持人审核后才会向其他人显示。',
+      turnOnReview: '先审核问题',
+      turnOffReview: '不经审核显示问题',
+    },
     backstage: {
       notice: '您正在后台。参会者看不到也听不到您，且不会录制任何内容。',
       goLive: '正式开始',
