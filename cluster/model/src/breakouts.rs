@@ -1,30 +1,6 @@
 //! Breakout rooms.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
-use super::{AttendeePermissions, Permission, RoomId, Timestamp};
-
-/// What attendees may do in a breakout room, even if they may not in the main room.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, JsonSchema)]
-pub struct BreakoutPermissions {
-    /// Share a screen, and present slides.
-    pub share_screen: bool,
-    pub draw: bool,
-}
-
-impl BreakoutPermissions {
-    pub const ALL: Self = Self { share_screen: true, draw: true };
-
-    /// Without those that `limits` denies.
-    #[must_use]
-    pub const fn within(self, limits: AttendeePermissions) -> Self {
-        Self {
-            share_screen: self.share_screen && limits.allows(Permission::ShareScreen),
-            draw: self.draw && limits.allows(Permission::Draw),
-        }
-    }
-}
+use super::{RoomId, Timestamp};
 
 /// The breakout rooms of a meeting, in which smaller groups meet.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -47,7 +47,7 @@ mod whiteboards;
 pub use accounts::{ADMIN, Account, ApiKey, Invitation, Person, is_same_address};
 pub use audit::{AuditCategory, AuditEntry, AuditWriter, Author, ChainHash, IdempotencyKey, SubjectId};
 pub use branding::{Branding, LegalLink, Logo};
-pub use breakouts::{BreakoutPermissions, BreakoutRoom, Breakouts, RoomVisit};
+pub use breakouts::{BreakoutRoom, Breakouts, RoomVisit};
 pub use calendar_feeds::CalendarFeed;
 pub use captions::{Caption, CaptionSource, LiveCaptions};
 pub use certificates::{AcmeAccount, CertificateOrders, Domain, IssuedCertificate};
@@ -66,8 +66,8 @@ pub use integrations::{LtiRegistration, Platform};
 pub use livekit::{AgentJob, Dispatch, LiveKitClient, LiveKitKey, LiveKitRoom};
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{
-    ChatHistory, Features, Idle, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission, PrivateChat,
-    RecordingAccess, RecordingConfig, Recurrence, Room,
+    BreakoutPermissions, ChatHistory, Features, Idle, Meeting, MeetingStatus, MeetingType, MovedOccurrence, Permission,
+    PrivateChat, RecordingAccess, RecordingConfig, Recurrence, Room,
 };
 pub use name_source::NameSource;
 pub use nodes::{DiskStatus, Drain, Node, NodeAddresses, NodeNames, NodeStatus, SharedSettings};

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Serialize, Serializer};
 
 use super::{
-    BreakoutPermissions, MeetingId, NodeId, Participant, RegistrationMode, Role, RoomId, TenantId, Timestamp, UserId,
-    WebinarSettings, is_same_address,
+    MeetingId, NodeId, Participant, RegistrationMode, Role, RoomId, TenantId, Timestamp, UserId, WebinarSettings,
+    is_same_address,
 };
 
 /// How a meeting is planned and started.
@@ -44,6 +44,14 @@ pub struct MovedOccurrence {
     /// The time according to the rule.
     pub from: Timestamp,
     pub to: Timestamp,
+}
+
+/// What attendees may do in a breakout room, even if they may not in the main room.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, JsonSchema)]
+pub struct BreakoutPermissions {
+    /// Share a screen, and present slides.
+    pub share_screen: bool,
+    pub draw: bool,
 }
 
 /// The lifecycle status of a meeting.

@@ -6,7 +6,20 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Serialize, Serializer};
 
-use super::Permission;
+use super::{BreakoutPermissions, Permission};
+
+impl BreakoutPermissions {
+    pub const ALL: Self = Self { share_screen: true, draw: true };
+
+    /// Without those that `limits` denies.
+    #[must_use]
+    pub const fn within(self, limits: AttendeePermissions) -> Self {
+        Self {
+            share_screen: self.share_screen && limits.allows(Permission::ShareScreen),
+            draw: self.draw && limits.allows(Permission::Draw),
+        }
+    }
+}
 
 /// What attendees may do. By default, everything is allowed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]

@@ -3,8 +3,11 @@
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ParticipantStatus, Role};
 use serde_json::{Value, json};
+use tokio_tungstenite::connect_async;
 
-use crate::support::campus::text;
+use crate::model::clients::Socket;
+use crate::socket_io;
+use crate::support::campus::{as_admin, livekit_token, text};
 use crate::support::lesson::Lesson;
 use crate::support::offer;
 
@@ -155,4 +158,23 @@ async fn a_panellist_who_is_no_longer_invited_loses_the_role() {
     let pat = text(&lesson.join("pat").await["participant_id"]);
     lesson.host("PATCH", "", json!({"participants": ["kim"], "presenters": []})).await;
     assert_eq!(lesson.record(&pat).role, Role::Attendee);
+}
+
+#[tokio::test]
+async fn clients_of_socket_io_and_livekit_wait_too() {
+    let (lesson, _) = rehearsed().await;
+    let (server, world) = (&lesson.server, &lesson.server.world);
+    let mut kim = socket_io::Client::connect(server, json!({"token": world.token("kim")})).await.expect("connected");
+    assert_eq!(kim.emit("join-meeting", json!(lesson.id)).await["data"], json!({"status": "waiting", "for": "start"}));
+    let key = as_admin(world, "POST", "livekit/keys", json!({"name": "App"})).await;
+    let token = livekit_token(&key, "lee", &json!({"room": lesson.id, "roomJoin": true}));
+    let url = format!("{}?access_token={token}", server.url.replace("/ws", "/rtc"));
+    let lee = Socket::new(connect_async(url).await.expect("connected").0);
+    let meeting = lesson.id.parse().unwrap();
+    server.until(|state| state.participants(meeting).filter(|one| one.wait.is_some()).count() == 2).await;
+    assert_eq!(*lee.frames.borrow(), [""; 0]);
+
+    lesson.host("POST", "/go-live", json!({})).await;
+    assert!(!kim.on("joined").await.to_string().contains("SECRET"));
+    server.until(|state| state.participants(meeting).filter(|one| one.session.is_some()).count() == 4).await;
 }

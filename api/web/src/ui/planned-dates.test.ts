@@ -15,5 +15,5 @@ test('it belongs to the nearer of two dates on one day, and to none if its date 
 
 test("a call lists today's first, then what has no date, and then the other dates", () => {
   const all = [{ planned_for: FRIDAY }, {}, { planned_for: MONDAY }];
-  expect(all.toSorted((one, other) => todayFirst(one, other, Date.parse(LATER)))).toEqual(all.toReversed());
+  expect([...all].sort((one, other) => todayFirst(one, other, Date.parse(LATER)))).toEqual([...all].reverse());
 });

@@ -11,7 +11,9 @@ export function isPlannedFor(plannedFor: string | undefined, start: string, star
   return distance(start) < TOLERANCE_MS && starts.every((other) => distance(other) >= distance(start));
 }
 
-type Dated = { planned_for?: string | undefined };
+interface Dated {
+  planned_for?: string | undefined;
+}
 
 /** Sorts what is for today first, then what has no date, and then the other dates, nearest first. */
 export function todayFirst(one: Dated, other: Dated, now = Date.now()): number {

@@ -40,7 +40,7 @@
       if (untrack(() => search === '' && !isByTime)) return read(cursor);
       everyone ??= await readAll((next) => read(next, LARGEST_PAGE));
       const all = isByTime
-        ? everyone.toSorted((one, other) => other.attended_seconds - one.attended_seconds)
+        ? [...everyone].sort((one, other) => other.attended_seconds - one.attended_seconds)
         : everyone;
       const [found, from] = [all.filter((one) => matches(one, search)), Number(cursor ?? 0)];
       return {

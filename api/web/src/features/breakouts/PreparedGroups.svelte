@@ -14,7 +14,7 @@
   let groups = $state.raw<readonly PlannedGroup[]>([]);
   // svelte-ignore state_referenced_locally
   breakouts.client.planned().then((all) => {
-    const date = all.toSorted(todayFirst)[0]?.planned_for;
+    const date = [...all].sort(todayFirst)[0]?.planned_for;
     groups = all.filter(({ planned_for: own }) => own === date);
   }, ignoreFailedRequest);
 

@@ -61,9 +61,7 @@
   {#if editing}
     {@const poll = editing}
     <Loaded promise={translated}>
-      {#snippet children()}
-        <PollForm {poll} canStart={false} onsave={() => save(poll)} oncancel={close} />
-      {/snippet}
+      <PollForm {poll} canStart={false} onsave={() => save(poll)} oncancel={close} />
     </Loaded>
   {:else}
     <div class="control-row">

@@ -41,7 +41,7 @@
   );
 
   function placeOf({ participant_id: id }: Invitee): number {
-    return groups.findIndex(({ participants }) => id != null && participants.includes(id));
+    return groups.findIndex(({ participants }) => id !== undefined && participants.includes(id));
   }
 
   function shuffle(): void {
@@ -53,7 +53,7 @@
   /** The invitees with a participant id for everyone in a group. Those who have never come get one now. */
   async function withRecords(): Promise<readonly Invitee[]> {
     const unknown = people.filter(
-      ({ id, participant_id: own }) => own == null && names[plan.places[id] ?? -1] !== undefined,
+      ({ id, participant_id: own }) => own === undefined && names[plan.places[id] ?? -1] !== undefined,
     );
     if (unknown.length === 0) return people;
     const participants = unknown.map(({ id }) => id);

@@ -31,7 +31,7 @@
   let room = $state(STEP);
   /** What waits for a review comes first, although it has no votes. */
   const all = $derived(
-    questions.list.toSorted((one, other) => Number(other.status === 'pending') - Number(one.status === 'pending')),
+    [...questions.list].sort((one, other) => Number(other.status === 'pending') - Number(one.status === 'pending')),
   );
   /** The user's own questions stay visible, and so do questions being answered, even if votes push them down. */
   const shown = $derived(all.filter(({ id, own }, index) => index < room || own === true || questions.answers.has(id)));
