@@ -162,11 +162,11 @@ export {
   type Fetch,
   type JoinRequest,
   type MeetingAccess,
-  type MeetingPreview,
   type Method,
   type RecordingNotice,
   type RequestOptions,
 } from './rest/api';
+export type { MeetingPreview } from './rest/preview';
 export type { MeetingData, ResponseData } from './rest/routes';
 export type { UploadOptions } from './rest/upload';
 export {
