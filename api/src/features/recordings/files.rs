@@ -266,7 +266,7 @@ impl FileSources<'_> {
         }))
     }
 
-    /// The active speakers, screen shares, slides and whiteboards, which players show as chapters of the composite.
+    /// The active speakers, screen shares and whiteboards, which players show as chapters of the composite video.
     fn chapters(&self) -> Parts {
         let (shown, duplicates) = (self.shown(), self.duplicates());
         let name = |id| {
@@ -280,11 +280,8 @@ impl FileSources<'_> {
         let speakers = self.index.speakers().into_iter().filter_map(|one| cue(one.span, name(one.participant)));
         let screens = self.index.screens();
         let screens = screens.into_iter().filter_map(|one| cue(one.span, format!("Screen: {}", name(one.participant))));
-        let whiteboards = self.index.whiteboards().iter().flat_map(|one| {
-            let stored = self.state.whiteboard(self.recording.meeting, one.id);
-            let title = if stored.is_some_and(|stored| stored.slides.is_some()) { "Slides" } else { "Whiteboard" };
-            one.shown.iter().filter_map(move |span| cue(*span, title.to_owned()))
-        });
+        let whiteboards = self.index.whiteboards().iter().flat_map(|one| &one.shown);
+        let whiteboards = whiteboards.filter_map(|span| cue(*span, "Whiteboard".to_owned()));
         let mut cues: Vec<Cue> = speakers.chain(screens).chain(whiteboards).collect();
         cues.sort_by_key(|cue| cue.start_ms);
         parts(webvtt::write(cues))
