@@ -290,6 +290,26 @@ async fn the_attendance_table_tells_absence_from_a_later_enrolment() {
 }
 
 #[tokio::test]
+async fn a_class_that_is_started_again_after_a_break_is_one_date() {
+    let mut course = course(json!({})).await;
+    course.host("POST", "/participants", json!({"participants": ["kim", "bea"]})).await;
+    for (users, break_minutes) in [(["host", "kim"], 50), (["host", "bea"], 70), (["host", "kim"], 0)] {
+        course.begin(&users).await;
+        course.host("POST", "/end", json!({})).await;
+        course.wait(break_minutes).await;
+    }
+    let (table, held) = (course.get("host", "/attendance/series").await, course.held().await);
+    assert_eq!(table["dates"], json!([held[0]["started_at"], held[2]["started_at"]]));
+    let seconds = |field: &str, who: &str| {
+        &table["people"].as_array().unwrap().iter().find(|one| one[field] == who).unwrap()["seconds"]
+    };
+    assert_eq!(
+        json!([seconds("user_id", "kim"), seconds("user_id", "bea"), seconds("email", "sam@example.org")]),
+        json!([[1, 1], [1, 0], [0, 0]])
+    );
+}
+
+#[tokio::test]
 async fn only_the_next_page_can_be_prefetched_and_only_its_showing_gives_its_key() {
     let course = course(json!({})).await;
     let (deck, world) = (course.add_deck(json!({"name": "Quiz"}), 3).await, &course.server.world);

@@ -2921,7 +2921,7 @@ export type SecretKind = 'api_key' | 'livekit_key' | 'invitation' | 'webhook' | 
 export type SentReaction = object;
 
 export interface SeriesAttendance {
-  /** The starts of the occurrences that were held, without preparations, oldest first. */
+  /** The start of each date, oldest first. Preparations are left out, and a restart within an hour adds no date. */
   dates: string[];
   /** By name. */
   people: PersonInSeries[];

@@ -39,11 +39,11 @@ pub(crate) fn endpoints() -> [Endpoint; 5] {
             ),
         Endpoint::get("/api/meeting/{meeting_id}/attendance", "Get the attendance of an occurrence", analyse, list)
             .query(read_list)
-            .description("Without `at`, returns the latest occurrence that has ended and was no preparation."),
+            .description("Without `at`, returns the latest occurrence that has ended."),
         Endpoint::get("/api/meeting/{meeting_id}/attendance/export", "Export attendance as a file", analyse, export)
             .query(read_export)
             .media_types(MEDIA_TYPES)
-            .description("Without `at`, exports the latest occurrence that has ended and was no preparation."),
+            .description("Without `at`, exports the latest occurrence that has ended."),
         Endpoint::get(SERIES, "Get the attendance of all dates", analyse, list_series).query(read_page),
         Endpoint::get(SERIES_EXPORT, "Export the attendance of all dates as a file", analyse, export_series)
             .query(read_format)
@@ -119,9 +119,7 @@ async fn attendance(
 async fn series(request: &MeetingRequest, consistency: Consistency) -> Result<(u64, SeriesAttendance), Problem> {
     let id = request.id;
     with_rolls(request, consistency, move |state, list_of| {
-        let mut held = state.held_occurrences(id);
-        held.retain(|one| !one.is_preparation);
-        Ok(SeriesAttendance::new(held.iter().map(|one| one.started_at).collect(), held.iter().map(list_of)))
+        Ok(SeriesAttendance::new(state.held_occurrences(id), list_of))
     })
     .await
 }

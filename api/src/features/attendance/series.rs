@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use plenary_directory::model::{ParticipantId, Timestamp, UserId, folded};
+use plenary_directory::state::HeldOccurrence;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
@@ -13,9 +14,12 @@ use crate::features::participants::view::RoleName;
 use crate::http::spreadsheet::{Dialect, mark, optional};
 use crate::http::streamed::{Parts, parts};
 
+/// A class that is started again this soon, as after a break or an end by mistake, continues its date.
+const RESTART_MS: u64 = 3_600_000;
+
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct SeriesAttendance {
-    /// The starts of the occurrences that were held, without preparations, oldest first.
+    /// The start of each date, oldest first. Preparations are left out, and a restart within an hour adds no date.
     pub(super) dates: Vec<Timestamp>,
     /// By name.
     pub(super) people: Vec<PersonInSeries>,
@@ -44,10 +48,13 @@ pub(crate) struct PersonInSeries {
 }
 
 impl SeriesAttendance {
-    pub(super) fn new(dates: Vec<Timestamp>, lists: impl Iterator<Item = AttendanceList>) -> Self {
+    pub(super) fn new(mut held: Vec<HeldOccurrence>, list_of: impl Fn(&HeldOccurrence) -> AttendanceList) -> Self {
+        held.retain(|one| !one.is_preparation);
+        let dates: Vec<&[HeldOccurrence]> =
+            held.chunk_by(|one, next| next.started_at.millis_since(one.ended_at) < RESTART_MS).collect();
         let mut people: BTreeMap<String, PersonInSeries> = BTreeMap::new();
-        for (column, list) in lists.enumerate() {
-            for one in list.people {
+        for (column, date) in dates.iter().enumerate() {
+            for one in date.iter().flat_map(|held| list_of(held).people) {
                 let time = if one.attendance.visits.is_empty() { 0 } else { one.attendance.attended_seconds.max(1) };
                 let row = people.entry(key_of(&one)).or_insert_with(|| PersonInSeries::new(one, dates.len()));
                 row.seconds[column] = Some(row.seconds[column].unwrap_or(0) + time);
@@ -55,7 +62,7 @@ impl SeriesAttendance {
         }
         let mut people: Vec<PersonInSeries> = people.into_values().map(PersonInSeries::counted).collect();
         people.sort_by_cached_key(|one| folded(&one.name));
-        Self { dates, people }
+        Self { dates: dates.iter().map(|date| date[0].started_at).collect(), people }
     }
 
     /// A row for each person, and a column with the minutes of each date.

@@ -80,7 +80,11 @@
             <tbody>
               {#each found.slice(0, room) as one (one)}
                 <tr data-testid="series-person">
-                  <th scope="row" title={one.email}><bdi>{one.name}</bdi></th>
+                  <th scope="row" title={one.email}>
+                    <bdi>{one.name}</bdi>
+                    <!-- Guests choose their own names, so only the address of their invitation says who they are. -->
+                    {#if one.unverified && one.email !== one.name}<div class="quiet">{one.email}</div>{/if}
+                  </th>
                   <td>{number.format(one.attended)}</td>
                   <td>{number.format(one.absent)}</td>
                   {#each one.seconds as seconds, column (column)}
