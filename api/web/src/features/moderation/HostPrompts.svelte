@@ -60,6 +60,18 @@
     else if (seenOff === request) dismiss();
   });
 
+  // So is a request whose permission is withdrawn. A denial alone says nothing: the permission may still be on its way.
+  let seenAllowed: typeof request;
+  $effect(() => {
+    if (request?.muted !== false) return;
+    if (denialOf(request.source) === undefined) seenAllowed = request;
+    else if (seenAllowed === request) dismiss();
+  });
+
+  function denialOf(source: SourceName): string | undefined {
+    return permissions.denial(source === 'microphone' ? 'unmute' : source === 'camera' ? 'camera' : 'share_screen');
+  }
+
   function isOn(source: SourceName): boolean {
     if (source === 'microphone' || source === 'camera') return media.isOn(source);
     return roster.self?.tracks.some((track) => track.source === source && track.muted !== true) === true;
@@ -67,10 +79,7 @@
 
   /** The message after a host turned a device off. It differs if the user may not turn the device back on. */
   function turnedOff(source: SourceName): string {
-    return (
-      permissions.denial(source === 'microphone' ? 'unmute' : source === 'camera' ? 'camera' : 'share_screen') ??
-      hostsText.turnedOff[source]
-    );
+    return denialOf(source) ?? hostsText.turnedOff[source];
   }
 
   function unmute(): void {

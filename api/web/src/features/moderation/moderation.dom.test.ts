@@ -204,6 +204,14 @@ it('removes a request to unmute when the user does so', async () => {
   await isGone('asked');
 });
 
+it('removes a request to unmute when the permission is withdrawn', async () => {
+  await joinAs('attendee');
+  await push({ type: 'mute', source: 'microphone', muted: false });
+  await shows('asked', 'asking you to unmute');
+  await setSettings({ denied: ['unmute'] });
+  await isGone('asked');
+});
+
 it("doesn't tell a host that the host is away", async () => {
   const { notices } = await joinAs('host');
   const show = vi.spyOn(notices, 'show');

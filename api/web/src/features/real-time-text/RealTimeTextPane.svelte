@@ -111,6 +111,8 @@
   }
 
   function onkeydown(event: KeyboardEvent): void {
+    // When a host takes the field away, the rest of the sentence must not act as shortcuts.
+    if (isOpen && !mayType && event.key.length === 1) event.stopPropagation();
     if (event.key !== 'Escape' || isComposing(event)) return;
     event.preventDefault();
     close();

@@ -53,6 +53,18 @@ it('has a field only for those who may unmute', async () => {
   ]);
 });
 
+it('does not take the rest of a sentence for shortcuts when the field disappears', async () => {
+  const call = await joinAs('attendee');
+  await user.keyboard('y');
+  await hasFocus('real-time-field');
+  await user.keyboard('One m');
+  await setSettings({ denied: ['unmute'] });
+  await hasFocus('real-time-text');
+  await user.keyboard('ore{Escape}');
+  await isGone('real-time-text');
+  expect([call.openDialog, call.openPanel]).toEqual([undefined, undefined]);
+});
+
 it('continues after a reload', async () => {
   const before = await joinAs('attendee');
   await hear('Hi', true);
