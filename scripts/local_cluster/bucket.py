@@ -4,8 +4,6 @@ multipart uploads, which files above 5 MiB need.
     bucket.py FOLDER DESCRIPTOR    serves the listening socket with this file descriptor
 """
 
-from __future__ import annotations
-
 import email.utils
 import hashlib
 import http.server

@@ -1,7 +1,5 @@
 """What `up --with` adds to a cluster, so that it can fail: certificates, a bucket, and a small disk for each node."""
 
-from __future__ import annotations
-
 import os
 import pathlib
 import shutil

@@ -1,7 +1,5 @@
 """Starts and controls one `plenary` process. `scripts/cluster` and the Python tests all start their nodes with this."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

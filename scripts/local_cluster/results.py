@@ -1,7 +1,5 @@
 """Keeps the logs of failed tests in `$TEST_RESULTS`, by default `.run/test`."""
 
-from __future__ import annotations
-
 import contextlib
 import os
 import shutil

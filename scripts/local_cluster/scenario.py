@@ -18,6 +18,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import tomllib
 from collections.abc import Iterator
 from typing import Any
 
@@ -63,11 +64,6 @@ class Scenario:
 
 def read(file: pathlib.Path) -> Scenario:
     """Reads a file and checks its form, so that mistakes are found before anything starts."""
-    try:
-        import tomllib
-    except ImportError as error:
-        # All other commands work with older versions.
-        raise Failure("scenarios need Python 3.11 or newer") from error
     try:
         content = tomllib.loads(file.read_text())
         expectations.known(content, "title", "nodes", "zones", "with", "set", "step")

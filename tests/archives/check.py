@@ -8,8 +8,6 @@ nodes    20 series meet, and their history is readable, while two of five nodes 
 memory   a node with 400 MB starts 32 series with 3 MB of history each, while another tenant chats
 """
 
-from __future__ import annotations
-
 import itertools
 import sys
 import time

@@ -1,7 +1,5 @@
 """A bucket on loopback that can fall silent. It has only the S3 requests that small objects need."""
 
-from __future__ import annotations
-
 import contextlib
 import re
 import threading

@@ -4,8 +4,6 @@ Each request must get an answer or a clear refusal. It may cost at most twenty t
 request at a tenth of the size. The fields come from the node's /openapi.json and /signalling.json.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import json

@@ -4,8 +4,6 @@
 check.py BINARY
 """
 
-from __future__ import annotations
-
 import json
 import os
 import re

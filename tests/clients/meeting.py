@@ -1,17 +1,14 @@
 """Creates, starts, joins and ends a meeting with the client that check.py generates. Takes the URL of a node."""
 
 import sys
-from typing import TypeVar
 
 from plenary_client import AuthenticatedClient, Client, models
 from plenary_client.api.accounts import post_auth_guest
 from plenary_client.api.meetings import post_meeting, post_meeting_meeting_id_end, post_meeting_meeting_id_start
 from plenary_client.api.participants import post_meeting_meeting_id_join
 
-T = TypeVar("T")
 
-
-def success(response: T | models.Problem | None) -> T:
+def success[T](response: T | models.Problem | None) -> T:
     assert response is not None and not isinstance(response, models.Problem), response
     return response
 

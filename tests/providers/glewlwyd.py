@@ -1,7 +1,5 @@
 """Runs Glewlwyd, an OpenID Connect provider, on loopback. Its pages are not served: the test calls their API."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

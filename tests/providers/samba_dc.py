@@ -3,8 +3,6 @@
 Its ports and the folders of its modules are fixed, so it needs the namespaces of `local_cluster.network.isolated`.
 """
 
-from __future__ import annotations
-
 import re
 import secrets
 import socket

@@ -1,7 +1,5 @@
 """Runs SimpleSAMLphp, a SAML identity provider, on loopback. It signs everyone in as Ada, without a form."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import socket

@@ -1,7 +1,5 @@
 """Runs OpenLDAP on loopback. Only the service account may read its entries, and it accepts clear text."""
 
-from __future__ import annotations
-
 import os
 import secrets
 import socket

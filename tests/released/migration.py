@@ -6,8 +6,6 @@
 All responses must be the same before, during and after the migration, and while a node is down.
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import signal

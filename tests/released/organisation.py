@@ -1,7 +1,5 @@
 """Stores the data that format 4 added, in the same way as `school.py`. None of it expires."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from collections.abc import Iterator

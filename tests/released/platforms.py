@@ -3,8 +3,6 @@
 Join links and pending callbacks expire. So no request uses a link, and the only callbacks are those of an open room.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import hashlib

@@ -4,8 +4,6 @@ Each function yields the requests that show its data: (credential, method, path,
 `USERS`, a token, or empty. All secrets were made for this data, and protect nothing.
 """
 
-from __future__ import annotations
-
 import base64
 import hmac
 import json

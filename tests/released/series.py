@@ -6,8 +6,6 @@
 All responses must be the same before, during and after the migration. Then every series meets again.
 """
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 from typing import Any

@@ -7,8 +7,6 @@ OLD is held at cluster version 3, which stores the secrets unencrypted.
 They must work during a rolling upgrade, after a replacement of the keys, and after a restore on a fresh node.
 """
 
-from __future__ import annotations
-
 import base64
 import hmac
 import json

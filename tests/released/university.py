@@ -3,8 +3,6 @@
 It leaves out what expires or takes minutes to arise: sign-outs, a node's faults, and admissions that have lapsed.
 """
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

@@ -206,9 +206,7 @@ def is_data(file: tarfile.TarInfo) -> bool:
 
 def unpack(release: Path, case: str, folder: Path) -> None:
     with tarfile.open(release / f"{case}.tar.xz") as archive:
-        # Debian 12 has Python 3.11.2, which lacks extraction filters.
-        archive.extraction_filter = getattr(tarfile, "data_filter", None)
-        archive.extractall(folder, filter(is_data, archive))
+        archive.extractall(folder, filter(is_data, archive), filter="data")
 
 
 def backup_arguments(folder: Path, passphrase: str) -> list[str | Path]:

@@ -1,7 +1,5 @@
 """Stores the data that format 2 added: recordings, files, polls, questions, whiteboards, breakouts and captions."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import re

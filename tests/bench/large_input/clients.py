@@ -1,7 +1,5 @@
 """Minimal clients for a node on this machine, and a meeting for them to use."""
 
-from __future__ import annotations
-
 import base64
 import contextlib
 import json

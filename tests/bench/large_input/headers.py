@@ -1,7 +1,5 @@
 """Fills the headers that a node reads."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

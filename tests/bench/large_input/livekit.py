@@ -1,7 +1,5 @@
 """Fills LiveKit's messages. The node serves no schema of them, so their fields are tried by number."""
 
-from __future__ import annotations
-
 import base64
 import gzip
 import hmac

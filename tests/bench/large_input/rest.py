@@ -1,7 +1,5 @@
 """Fills every parameter and field in `/openapi.json`, the CSV import, and what a calendar feed is made of."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from functools import partial

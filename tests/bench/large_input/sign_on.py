@@ -1,7 +1,5 @@
 """Fills SAML responses and the form that carries them. Nothing is signed, since anyone can send them."""
 
-from __future__ import annotations
-
 import base64
 import json
 import subprocess

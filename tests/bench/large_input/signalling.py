@@ -1,7 +1,5 @@
 """Fills every field in `/signalling.json`, over WebSocket and over Socket.IO."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from functools import partial

@@ -1,7 +1,5 @@
 """Fills the content of an upload, and each part of its form."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from functools import partial
 

@@ -1,7 +1,5 @@
 """Texts and JSON values of a given size, and the places in a JSON Schema that can hold them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable, Iterator
 from functools import lru_cache, partial
