@@ -3,8 +3,6 @@
 This process runs in namespaces of its own (see `check.py`), so nothing can reach another machine or outlive it.
 """
 
-from __future__ import annotations
-
 import base64
 import http.client
 import http.server
@@ -48,7 +46,8 @@ class Testbed:
         unused = [f"-{name}=" for name in ("defaultIPv4", "defaultIPv6", "http01", "https01", "tlsalpn01")]
         self.start("dns", "pebble-challtestsrv", f"-dns01={HUB}:53", "-management=127.0.0.1:8055", *unused)
         until("the DNS server runs", lambda: self.point("acme.test", HUB) or socket.gethostbyname("acme.test"))
-        self.openssl("root", "-subj", "/CN=Test root")
+        # Python's strict verification rejects an authority without a key usage.
+        self.openssl("root", "-subj", "/CN=Test root", "-addext", "keyUsage=critical,keyCertSign")
         # The roots that nodes and clients trust.
         self.roots = folder / "roots.pem"
         self.roots.write_text((folder / "root.pem").read_text())
