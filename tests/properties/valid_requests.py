@@ -73,7 +73,7 @@ def join(where, who, answer):
     place = ask("POST", f"/api/meeting/{where}/join", who=who)
     # Nobody reads the later messages, and a full queue would also hold back pings. Our own pings would draw from
     # `random` in another thread, while Hypothesis has seeded it.
-    session = connect(URL.replace("http", "ws", 1) + "/ws", max_queue=None, open_timeout=DEADLINE_SECONDS, ping_interval=None)
+    session = connect(URL.replace("http", "ws", 1) + "/ws", max_queue=None, open_timeout=DEADLINE_SECONDS, ping_interval=None, legacy=True)
     sessions.append(session)
     session.send(json.dumps({"v": 1, "id": 1, "type": "join", "meeting": where, "token": place["access_token"]}))
     while json.loads(session.recv(timeout=DEADLINE_SECONDS))["type"] != answer:
