@@ -127,7 +127,7 @@ test('a bot in Node.js answers with the package that the node serves', async (t)
   t.after(() => rm(folder, { recursive: true, force: true }));
   await install(folder);
   await writeFile(path(folder, 'bot.mjs'), examples.get('bot.mjs'));
-  const bot = spawn('node', ['--experimental-websocket', 'bot.mjs', node.url], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
+  const bot = spawn('node', ['bot.mjs', node.url], { cwd: folder, stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => bot.kill());
   const ended = once(bot, 'exit');
   const output = createInterface({ input: bot.stdout })[Symbol.asyncIterator]();
@@ -150,14 +150,14 @@ test('a bot in Node.js answers with the package that the node serves', async (t)
 
   await writeFile(path(folder, 'poll.mjs'), examples.get('poll.mjs'));
   const host = { ...process.env, TOKEN: node.token };
-  const pollBot = spawn('node', ['--experimental-websocket', 'poll.mjs', node.url], { cwd: folder, env: host, stdio: ['ignore', 'pipe', 'inherit'] });
+  const pollBot = spawn('node', ['poll.mjs', node.url], { cwd: folder, env: host, stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => pollBot.kill());
   assert.equal((await createInterface({ input: pollBot.stdout })[Symbol.asyncIterator]().next()).value, 'Which day? [ 0, 0 ]');
   // It has the same token, and would be replaced.
   pollBot.kill();
 
   await writeFile(path(folder, 'clock.mjs'), examples.get('clock.mjs'));
-  const clock = spawn('node', ['--experimental-websocket', 'clock.mjs', node.url], { cwd: folder, env: host, stdio: 'inherit' });
+  const clock = spawn('node', ['clock.mjs', node.url], { cwd: folder, env: host, stdio: 'inherit' });
   t.after(() => clock.kill());
   const drawn = await person.evaluate(async ([library, link]) => {
     const { Meeting, Whiteboards } = await import(library);
@@ -177,7 +177,7 @@ test('a bot in Node.js answers with the package that the node serves', async (t)
   clock.kill();
 
   await writeFile(path(folder, 'rooms.mjs'), examples.get('rooms.mjs'));
-  const moderator = spawn('node', ['--experimental-websocket', 'rooms.mjs', node.url], { cwd: folder, env: host, stdio: ['ignore', 'pipe', 'inherit'] });
+  const moderator = spawn('node', ['rooms.mjs', node.url], { cwd: folder, env: host, stdio: ['ignore', 'pipe', 'inherit'] });
   t.after(() => moderator.kill());
   // Chance decides which of the rooms it is.
   const isInRoom = (line) => /^(Ideas|Risks) \[ 'Ping bot' \]$/u.test(line);

@@ -5,8 +5,6 @@ import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { WebSocket } from 'ws';
-
 import { eventually, hasShown, join, launch, newPage, receivesMedia, receivesVideos, reload, until, visit } from './lib/browser.mjs';
 import { crowd } from './lib/crowd.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
@@ -15,6 +13,7 @@ import { addInterface } from './lib/network.mjs';
 import { isInCall, pressShortcut, showsMessages } from './lib/panels.mjs';
 import { startNode } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
+import { openSocket } from './lib/signalling.mjs';
 import { byId, click, says } from './lib/steps.mjs';
 
 /** Without access to devices, Firefox has no candidates on loopback. */
@@ -48,12 +47,11 @@ async function start(t, media, environment) {
 async function joinSignalling({ origin, meeting }, name) {
   const user = await post(origin, '/api/auth/guest', { name });
   const { access_token: token } = await post(origin, `/api/meeting/${meeting}/join`, {}, user.token);
-  const socket = new WebSocket(`${origin.replace('http', 'ws')}/ws`);
-  await once(socket, 'open');
+  const socket = await openSocket(origin);
   let id = 0;
   const send = (request) => socket.send(JSON.stringify({ v: 1, id: (id += 1), ...request }));
   send({ type: 'join', meeting, token });
-  assert.equal(JSON.parse((await once(socket, 'message'))[0]).type, 'joined');
+  assert.equal(JSON.parse((await once(socket, 'message'))[0].data).type, 'joined');
   return send;
 }
 

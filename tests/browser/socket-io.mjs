@@ -9,12 +9,12 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
 import { io } from 'socket.io-client';
-import { WebSocket } from 'ws';
 
 import { setting } from './lib/numbers.mjs';
 import { startCluster } from './lib/process.mjs';
 import { startProxy } from './lib/proxy.mjs';
 import { post } from './lib/rest.mjs';
+import { openSocket } from './lib/signalling.mjs';
 
 const JOINS = setting('JOINS', 60);
 const AT_ONCE = 20;
@@ -96,11 +96,10 @@ const SOCKET_IO = {
 /** Joins over signalling. `ask` sends a request and returns its reply. */
 async function joinSignalling(t, origin, meeting, name, onMessage) {
   const { access_token: token } = await post(origin, `/api/meeting/${meeting}/join`, {}, await userToken(name));
-  const socket = new WebSocket(`${origin.replace('http', 'ws')}/ws`);
+  const socket = await openSocket(origin);
   t.after(() => socket.close());
-  await once(socket, 'open');
   const replies = new EventEmitter();
-  socket.on('message', (data) => {
+  socket.addEventListener('message', ({ data }) => {
     const message = JSON.parse(data);
     if (message.re === undefined) onMessage(message);
     else replies.emit(message.re, message);

@@ -77,6 +77,6 @@ for (const name of programs) {
     const { id } = await post(node.origin, '/api/meeting', { meeting_name: name, guests_allowed: true }, token);
     await post(node.origin, `/api/meeting/${id}/start`, {}, token);
     const program = [name.replace(/ts$/u, 'js'), `${node.origin}/m/${id}`, token];
-    await run(process.execPath, ['--experimental-websocket', ...program], { cwd: folder, timeout: RUN_MS });
+    await run(process.execPath, program, { cwd: folder, timeout: RUN_MS });
   });
 }

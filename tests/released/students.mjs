@@ -1,7 +1,7 @@
 // Joins a meeting with a released client library, once for each link, and tries again whenever the server is full.
 // Prints the number of refusals when all are in. Exits with 1 on any other error, or if a call ends.
 //
-//   node --experimental-websocket students.mjs LIBRARY LINK…
+//   node students.mjs LIBRARY LINK…
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 
