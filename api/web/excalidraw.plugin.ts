@@ -42,8 +42,7 @@ const CHANGES: Change[] = [
   },
   // Excalidraw sets the language and the direction of the whole page.
   { find: /document\.documentElement\.(?:dir|lang)=(?!=)/gu, replace: '({}).ignored=', count: 2 },
-  // package.json puts a tiny package in the place of this large one. The alias is a dependency of its own there,
-  // because the npm of Debian 13 fails on an alias in `overrides`.
+  // package.json puts a tiny package in the place of this large one.
   { find: /import\("@excalidraw\/mermaid-to-excalidraw"\)/gu, replace: 'Promise.reject()', count: 2 },
   // Excalidraw's menu button has no accessible name.
   {

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeEach, vi } from 'vitest';
 
 vi.resetModules();
 
-// Node.js has a `navigator` with the machine's language since version 21, and process-wide storage since version 25.
+// Node.js has a `navigator` with the machine's language, and process-wide storage.
 for (const name of ['localStorage', 'sessionStorage']) Reflect.deleteProperty(globalThis, name);
 if (typeof document === 'undefined') Reflect.deleteProperty(globalThis, 'navigator');
 
