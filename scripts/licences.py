@@ -85,6 +85,8 @@ def main() -> None:
         print("=" * 80, *names, "-" * 80, text, "", sep="\n")
     # The npm packages lack the notices of the libraries that are compiled into their WebAssembly files.
     print((ROOT / "scripts/licences-in-wasm.txt").read_text())
+    # RapiDoc bundles its dependencies, so the lock file does not have them.
+    print((ROOT / "api/web/node_modules/rapidoc/dist/rapidoc-min.js.LICENSE.txt").read_text())
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ async fn the_documented_chat_bot_replies_until_the_meeting_ends() {
     let file = concat!(env!("CARGO_TARGET_TMPDIR"), "/bot.mjs");
     std::fs::write(file, code).expect("a file");
     let url = open.url.replace("ws://", "http://").replace("/ws", "");
-    let node = ["--experimental-websocket", file, &url, &meeting];
+    let node = [file, &url, &meeting];
     let mut bot = Command::new("node")
         .args(node)
         .kill_on_drop(true)

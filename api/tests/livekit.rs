@@ -62,7 +62,8 @@ impl<'s> Application<'s> {
     fn sign(&self, claims: &Value) -> String {
         let mut all = json!({"iss": self.id, "exp": now() + 600});
         all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
-        jsonwebtoken::encode(&Header::default(), &all, &EncodingKey::from_secret(self.secret.as_bytes())).unwrap()
+        jsonwebtoken::encode(&Header::default(), &all, &EncodingKey::from_secret(self.secret.as_bytes()).unwrap())
+            .unwrap()
     }
 
     /// A token for joining a room, with further grants.

@@ -71,7 +71,6 @@ enum Subcommands {
 }
 
 /// Runs a command and returns its exit code.
-#[must_use]
 pub fn run(cli: Cli) -> ExitCode {
     let outcome = match cli.command {
         Subcommands::Dev(dev) => dev.run(),

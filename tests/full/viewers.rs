@@ -331,7 +331,7 @@ impl Viewer {
         let response = range.into_iter().fold(request, |request, range| request.header("range", range)).send().await?;
         let status = response.status();
         ensure!(!status.is_server_error() && status != StatusCode::TOO_MANY_REQUESTS, "{path}: {status}");
-        Ok(Some(response.bytes().await?).filter(|_| status.is_success()))
+        Ok(status.is_success().then_some(response.bytes().await?))
     }
 
     /// Requests each route and each file name with the token, and with each key that the viewer has or had.

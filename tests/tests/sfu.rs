@@ -1,6 +1,5 @@
 //! Runs participants against real `Sfu`s with a virtual clock and no sockets, to test both ends of the protocol.
 
-#![expect(clippy::unwrap_used, reason = "the helpers of a test fail like the test")]
 #![expect(clippy::print_stdout, reason = "what was measured belongs to the test's output")]
 
 mod budget;

@@ -188,7 +188,9 @@ impl Issuer {
         }
         let read = |key: &DecodingKey| Some(decode::<Claims>(token, key, &self.signature).ok()?.claims);
         let claims = match &self.keys {
-            Keys::Shared(secret) => read(&DecodingKey::from_secret(secret)).ok_or(TokenError::Invalid)?,
+            Keys::Shared(secret) => {
+                DecodingKey::from_secret(secret).ok().and_then(|key| read(&key)).ok_or(TokenError::Invalid)?
+            }
             Keys::Published(keys) => match keys.find(token, read) {
                 Err(TokenError::KeysUnavailable) if !self.may_have_signed(token) => return Err(TokenError::Invalid),
                 found => found?,
@@ -258,7 +260,7 @@ mod tests {
     const SECRET: &[u8] = b"a secret that is shared with a school";
 
     fn signed(claims: &Value) -> String {
-        encode(&Header::new(Algorithm::HS256), claims, &EncodingKey::from_secret(SECRET)).unwrap()
+        encode(&Header::new(Algorithm::HS256), claims, &EncodingKey::from_secret(SECRET).unwrap()).unwrap()
     }
 
     fn soon() -> u64 {

@@ -342,7 +342,7 @@ impl Tokens {
     /// Returns the invited email address if the token is valid for this meeting.
     pub(crate) fn verify_invited(&self, token: &str, meeting: MeetingId) -> Option<String> {
         let claims: InvitedClaims = self.open(Kind::MailLink, token).ok()?;
-        Some(claims.email).filter(|_| claims.meeting == meeting)
+        (claims.meeting == meeting).then_some(claims.email)
     }
 
     /// Signs a token. `exp` is its expiry time in seconds since 1970: `None` if `claims` have it, or there is none.
@@ -495,7 +495,7 @@ mod tests {
     }
 
     fn signed(algorithm: Algorithm, secret: &[u8], claims: &serde_json::Value) -> String {
-        encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret)).unwrap()
+        encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret).unwrap()).unwrap()
     }
 
     #[test]

@@ -155,7 +155,7 @@ impl Clients {
     /// and asks more clients rather than split a small one. Returns how many were asked.
     pub fn ask_to_move(&self, now: Instant, most: usize, reason: MoveReason) -> usize {
         let connected = &mut *self.0.connected.lock();
-        let rooms = Some(&connected.rooms).filter(|_| reason == MoveReason::Draining);
+        let rooms = (reason == MoveReason::Draining).then_some(&connected.rooms);
         let oldest_in_room = |client: &Client| rooms?.get(&client.member?.0)?.first().copied();
         let due = connected.clients.iter_mut().filter(|(_, client)| client.is_due(now));
         let mut due: Vec<_> = due.map(|(id, client)| (oldest_in_room(client).unwrap_or(*id), client)).collect();

@@ -14,7 +14,9 @@ const ANALYTICS: &str = "meta_analytics-callback-url=https://lms.example/events"
 fn claims(key: &Value, algorithm: Algorithm, token: &str) -> Value {
     let mut validation = Validation::new(algorithm);
     validation.required_spec_claims.clear();
-    jsonwebtoken::decode(token, &DecodingKey::from_secret(text(&key["key"]).as_bytes()), &validation).unwrap().claims
+    jsonwebtoken::decode(token, &DecodingKey::from_secret(text(&key["key"]).as_bytes()).unwrap(), &validation)
+        .unwrap()
+        .claims
 }
 
 /// The verified parameters of the latest request, which has to announce a recording.

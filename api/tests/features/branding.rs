@@ -85,6 +85,12 @@ async fn a_logo_may_be_an_svg_file_in_utf_16() {
 }
 
 #[tokio::test]
+async fn a_logo_may_be_an_svg_file_in_latin_1() {
+    let file = b"<?xml version=\"1.0\" encoding=\"iso-8859-1\"?><!-- Universit\xe4t --><svg id=\"Fl\xe4che\"/>";
+    assert_eq!(change(&World::new(), json!({"logo": BASE64_STANDARD.encode(file)})).await.status, StatusCode::OK);
+}
+
+#[tokio::test]
 async fn unsafe_or_oversized_values_are_refused_and_the_largest_branding_fits_into_the_store() {
     let world = World::new();
     for (body, path) in [

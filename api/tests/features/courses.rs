@@ -318,7 +318,7 @@ async fn only_the_next_page_can_be_prefetched_and_only_its_showing_gives_its_key
         let path = format!("/api/meeting/{}{deck}/slides/{page}/sealed", course.id);
         let response = world.respond(request("GET", &path, Some(&world.token("kim")), None)).await;
         let is_found = response.status() == 200;
-        Some(axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap().to_vec()).filter(|_| is_found)
+        is_found.then_some(axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap().to_vec())
     };
     let open = async |mut image: Vec<u8>| {
         let key = text(&course.get("kim", &deck).await["slides"]["key"]);

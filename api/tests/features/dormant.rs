@@ -59,8 +59,12 @@ async fn livekit_token(lesson: &Lesson, grants: Value) -> String {
     let key = as_admin(world, "POST", "livekit/keys", json!({"name": "App"})).await;
     let exp = world.services.clock.now().millis() / 1_000 + 600;
     let claims = json!({"iss": key["id"], "exp": exp, "sub": "ada", "video": grants});
-    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(text(&key["secret"]).as_bytes()))
-        .unwrap()
+    jsonwebtoken::encode(
+        &Header::default(),
+        &claims,
+        &EncodingKey::from_secret(text(&key["secret"]).as_bytes()).unwrap(),
+    )
+    .unwrap()
 }
 
 #[tokio::test]

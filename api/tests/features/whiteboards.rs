@@ -232,7 +232,7 @@ async fn hosts_decide_who_draws() {
     for (method, below) in [("POST", String::new()), ("PATCH", format!("/{board}")), ("DELETE", format!("/{board}"))] {
         let body = json!({"shown": false});
         let path = format!("{path}/whiteboards{below}");
-        let answer = open.world.ask(method, &path, Some(&token), Some(&body).filter(|_| method != "DELETE")).await;
+        let answer = open.world.ask(method, &path, Some(&token), (method != "DELETE").then_some(&body)).await;
         assert_eq!(answer.status, StatusCode::FORBIDDEN, "{method}: {}", answer.text);
     }
 }

@@ -36,7 +36,7 @@ async fn a_ticket_has_the_claims_of_released_versions() {
         "aud": "plenary-resume", "exp": now.millis() / 1000 + 600,
         "session": plenary_directory::model::SessionId::from_uuid(uuid::Uuid::now_v7()), "node": 3, "node_epoch": 4,
     });
-    let released = encode(&Header::default(), &claims, &EncodingKey::from_secret(SECRET)).unwrap();
+    let released = encode(&Header::default(), &claims, &EncodingKey::from_secret(SECRET).unwrap()).unwrap();
     let ticket: Ticket = world.tokens.verify_ticket(&released).unwrap();
     let issued = world.tokens.issue_ticket(&ticket, now).unwrap();
     assert_eq!(dangerous::insecure_decode::<Value>(&issued).unwrap().claims, claims);

@@ -27,5 +27,5 @@ pub(crate) fn signed(issuer: &str, mut claims: Value) -> String {
     claims["iss"] = issuer.into();
     claims["campus_id"] = "campus_123".into();
     claims["exp"] = (get_current_timestamp() + 100 * 3_600).into();
-    encode(&Header::default(), &claims, &EncodingKey::from_secret(SECRET)).expect("a token")
+    encode(&Header::default(), &claims, &EncodingKey::from_secret(SECRET).expect("a secret")).expect("a token")
 }

@@ -167,8 +167,12 @@ pub(crate) fn text(value: &Value) -> String {
 pub(crate) fn livekit_token(key: &Value, identity: &str, grants: &Value) -> String {
     let exp = jsonwebtoken::get_current_timestamp() + 7 * 86_400;
     let claims = json!({"iss": key["id"], "exp": exp, "sub": identity, "video": grants});
-    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(text(&key["secret"]).as_bytes()))
-        .unwrap()
+    jsonwebtoken::encode(
+        &Header::default(),
+        &claims,
+        &EncodingKey::from_secret(text(&key["secret"]).as_bytes()).unwrap(),
+    )
+    .unwrap()
 }
 
 /// Whether a response body reports success. Fails the test on errors that are no refusal.

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::SECRET;
 
 fn signed(algorithm: Algorithm, secret: &[u8], claims: &Value) -> String {
-    encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret)).expect("a token")
+    encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret).expect("a secret")).expect("a token")
 }
 
 /// A valid token with these claims.

@@ -131,7 +131,9 @@ uuid_id!(RoomId, RoomIdKind, "room");
 uuid_id!(ParticipantId, ParticipantIdKind, "participant");
 uuid_id!(
     /// Identifies one PeerConnection of a participant. A new PeerConnection is a new session.
-    SessionId, SessionIdKind, "session"
+    SessionId,
+    SessionIdKind,
+    "session"
 );
 uuid_id!(MessageId, MessageIdKind, "msg");
 uuid_id!(PollId, PollIdKind, "poll");
@@ -140,11 +142,15 @@ uuid_id!(WhiteboardId, WhiteboardIdKind, "whiteboard");
 uuid_id!(RecordingId, RecordingIdKind, "recording");
 uuid_id!(
     /// Identifies an API key.
-    KeyId, KeyIdKind, "key"
+    KeyId,
+    KeyIdKind,
+    "key"
 );
 uuid_id!(
     /// Identifies an invitation to create an account.
-    InvitationId, InvitationIdKind, "invitation"
+    InvitationId,
+    InvitationIdKind,
+    "invitation"
 );
 uuid_id!(MailId, MailIdKind, "mail");
 uuid_id!(FileId, FileIdKind, "file");
@@ -152,7 +158,9 @@ uuid_id!(ObjectId, ObjectIdKind, "object");
 uuid_id!(WebhookId, WebhookIdKind, "webhook");
 uuid_id!(
     /// Identifies the delivery of an event to a webhook. Retries keep the id. A webhook's ids sort in event order.
-    DeliveryId, DeliveryIdKind, "delivery"
+    DeliveryId,
+    DeliveryIdKind,
+    "delivery"
 );
 
 /// Declares an id that is a text. Short ones are stored inline, because these ids are part of many keys and records.

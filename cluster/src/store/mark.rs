@@ -131,7 +131,7 @@ fn encode(sequence: u64, mark: Mark) -> [u8; SLOT_SIZE] {
     let mut slot = [0; SLOT_SIZE];
     let numbers =
         [sequence, mark.end, mark.vote.term, mark.vote.candidate, u64::from(mark.vote.committed), mark.truncations];
-    for (bytes, number) in slot.chunks_exact_mut(8).zip(numbers) {
+    for (bytes, number) in slot.as_chunks_mut::<8>().0.iter_mut().zip(numbers) {
         bytes.copy_from_slice(&number.to_le_bytes());
     }
     let crc = crc32fast::hash(&slot[..CRC_OFFSET]);
@@ -150,7 +150,7 @@ fn read(file: &File, at: u64) -> io::Result<Option<(u64, Mark)>> {
     if crc32fast::hash(&slot[..CRC_OFFSET]).to_le_bytes() != slot[CRC_OFFSET..] {
         return Ok(None);
     }
-    let mut numbers = slot.chunks_exact(8).map(|bytes| bytes.iter().rev().fold(0_u64, |n, b| (n << 8) | u64::from(*b)));
+    let mut numbers = slot.as_chunks::<8>().0.iter().map(|bytes| u64::from_le_bytes(*bytes));
     let mut next = || numbers.next().unwrap_or(0);
     let (sequence, end) = (next(), next());
     let vote = VoteMark { term: next(), candidate: next(), committed: next() != 0 };

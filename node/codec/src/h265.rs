@@ -67,7 +67,7 @@ fn kind(unit: &[u8]) -> Option<u8> {
 /// The complete NAL units in a payload.
 fn units(payload: &[u8]) -> impl Iterator<Item = &[u8]> {
     let kind = kind(payload);
-    let single = Some(payload).filter(|_| kind.is_some_and(|kind| kind < AGGREGATION));
+    let single = kind.is_some_and(|kind| kind < AGGREGATION).then_some(payload);
     let mut rest = payload.get(HEADER.get()..).filter(|_| kind == Some(AGGREGATION)).unwrap_or_default();
     single.into_iter().chain(std::iter::from_fn(move || {
         let (length, after) = rest.split_first_chunk()?;

@@ -27,7 +27,6 @@ pub struct RedPayload<'a> {
 
 impl<'a> RedPayload<'a> {
     /// The earlier frames in the packet's order, usually oldest first, with their timestamp offsets in ticks.
-    #[must_use]
     pub fn earlier(mut self) -> impl ExactSizeIterator<Item = (u32, &'a [u8])> {
         self.headers.iter().map(move |header| {
             let (frame, rest) = self.blocks.split_at(length(*header));

@@ -94,7 +94,7 @@ pub(crate) fn read<'a>(compound: &'a [u8], mut take: impl FnMut(Feedback<'a>)) {
                 }
             }
             (PAYLOAD_FEEDBACK, FIR) => {
-                for entry in body.get(8..).unwrap_or_default().chunks_exact(8) {
+                for entry in body.get(8..).unwrap_or_default().as_chunks::<8>().0 {
                     take(Feedback::Keyframe { ssrc: u32_at(entry, 0).unwrap_or(0) });
                 }
             }
@@ -118,7 +118,7 @@ fn u32_at(bytes: &[u8], at: usize) -> Option<u32> {
 }
 
 fn read_blocks<'a>(blocks: Option<&'a [u8]>, take: &mut impl FnMut(Feedback<'a>)) {
-    for block in blocks.unwrap_or_default().chunks_exact(REPORT_BLOCK) {
+    for block in blocks.unwrap_or_default().as_chunks::<REPORT_BLOCK>().0 {
         let word = |number: usize| u32_at(block, 4 * number).unwrap_or(0);
         take(Feedback::Report(ReportBlock {
             ssrc: word(0),
@@ -156,7 +156,7 @@ pub(crate) fn write_dlrr(out: &mut Vec<u8>, from: u32, to: u32, time: u32, since
 
 fn read_nacks<'a>(body: &'a [u8], take: &mut impl FnMut(Feedback<'a>)) {
     let Some(ssrc) = u32_at(body, 4) else { return };
-    for entry in body[8..].chunks_exact(4) {
+    for entry in body[8..].as_chunks::<4>().0 {
         let (first, others) = (u16::from_be_bytes([entry[0], entry[1]]), u16::from_be_bytes([entry[2], entry[3]]));
         take(Feedback::Nack { ssrc, first, others });
     }
@@ -189,7 +189,7 @@ impl<'a> TransportFeedback<'a> {
         let reference = i64::from(i32::from_be_bytes([head[12], head[13], head[14], 0]) >> 8);
         let (mut covered, mut length) = (0, 0);
         while covered < usize::from(count) {
-            let chunk = rest.get(length..length + 2)?;
+            let chunk = *rest.get(length..)?.first_chunk()?;
             covered += symbols(chunk).count().max(1);
             length += 2;
         }
@@ -214,7 +214,7 @@ impl<'a> TransportFeedback<'a> {
     /// The arrival of each packet, in order of the sequence numbers.
     pub(crate) fn arrivals(self) -> impl Iterator<Item = Arrival> + 'a {
         let Self { first, count, mut reference, chunks, mut deltas, .. } = self;
-        let all = chunks.chunks_exact(2).flat_map(symbols).zip(0..count);
+        let all = chunks.as_chunks::<2>().0.iter().copied().flat_map(symbols).zip(0..count);
         all.map(move |(symbol, number)| {
             let size = usize::from(symbol);
             let step = match (symbol, deltas.split_at_checked(size)) {
@@ -233,8 +233,8 @@ impl<'a> TransportFeedback<'a> {
 }
 
 /// The status symbols of a chunk: 0 for a lost packet, else the length of its receive delta in bytes.
-fn symbols(chunk: &[u8]) -> impl Iterator<Item = u8> + use<> {
-    let chunk = u16::from_be_bytes([chunk[0], chunk[1]]);
+fn symbols(chunk: [u8; 2]) -> impl Iterator<Item = u8> {
+    let chunk = u16::from_be_bytes(chunk);
     // §3.1.3: a run; §3.1.4: a vector with 14 symbols of one bit, or 7 symbols of two bits.
     let (count, bits) = match chunk >> 14 {
         0 | 1 => (chunk & 0x1fff, 0),

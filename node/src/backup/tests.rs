@@ -223,7 +223,7 @@ async fn a_prune_remembers_the_pause_between_the_backups_that_it_deletes() {
         for today in [0, 31, 59, 90, 120, 151, 500] {
             setup.script.lock().manifest.time = day(today);
             setup.back_up(&[&[1]]).await.unwrap();
-            let now = Some(day(today)).filter(|_| today != 31 || !is_confirmed);
+            let now = (today != 31 || !is_confirmed).then_some(day(today));
             let pruned = setup.prune(Keep { last: 1, since: Some(day(today - 30)), now }).await;
             // The first long pause can't be told from a jump.
             assert_eq!(pruned.is_err(), today == 500 || today == 31 && !is_confirmed, "day {today}: {pruned:?}");

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Command;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd};
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore, ServerConfig};
@@ -60,9 +61,17 @@ impl Issued {
         crate::install_crypto();
         let mut roots = RootCertStore::empty();
         roots.add(CertificateDer::from_pem_slice(self.root.as_bytes()).unwrap()).unwrap();
-        let mut client = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+        let mut client = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(roots)
+            .with_no_client_auth();
         client.enable_sni = sends_name;
-        let server = ServerConfig::builder().with_no_client_auth().with_cert_resolver(Arc::clone(certificates) as _);
+        let server = ServerConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_no_client_auth()
+            .with_cert_resolver(Arc::clone(certificates) as _);
         let (near, far) = tokio::io::duplex(1 << 16);
         let connecting = TlsConnector::from(Arc::new(client)).connect(NAME.try_into().unwrap(), near);
         tokio::join!(connecting, TlsAcceptor::from(Arc::new(server)).accept(far)).0.is_ok()

@@ -8,6 +8,7 @@ use std::time::Duration;
 use metrics::counter;
 use plenary_api::{AddressLimit, AddressPermit, HttpsConnection, HttpsRedirect};
 use rustls::ServerConfig;
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::server::ResolvesServerCert;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -24,7 +25,10 @@ const SORT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Accepts TLS 1.2 and 1.3 with the cipher suites of rustls.
 pub(super) fn acceptor(certificates: Arc<dyn ResolvesServerCert>) -> TlsAcceptor {
-    let mut config = ServerConfig::builder().with_no_client_auth().with_cert_resolver(certificates);
+    let builder =
+        ServerConfig::builder_with_provider(Arc::new(default_provider())).with_safe_default_protocol_versions();
+    let builder = builder.expect("the default provider supports the default versions");
+    let mut config = builder.with_no_client_auth().with_cert_resolver(certificates);
     config.alpn_protocols = ALPN.iter().map(|(name, _)| name.to_vec()).collect();
     TlsAcceptor::from(Arc::new(config))
 }

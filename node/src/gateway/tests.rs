@@ -4,6 +4,7 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::Duration;
 
 use plenary_api::{HttpVersion, HttpsConnection};
+use rustls::crypto::aws_lc_rs::default_provider;
 use rustls::pki_types::{PrivateKeyDer, ServerName};
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use rustls::{ClientConfig, RootCertStore};
@@ -62,7 +63,11 @@ impl Scene {
     }
 
     async fn tls_after(&self, header: &[u8], alpn: &[&[u8]], bytes: &[u8]) -> std::io::Result<TlsStream<TcpStream>> {
-        let mut config = ClientConfig::builder().with_root_certificates(Arc::clone(&self.roots)).with_no_client_auth();
+        let mut config = ClientConfig::builder_with_provider(Arc::new(default_provider()))
+            .with_safe_default_protocol_versions()
+            .unwrap()
+            .with_root_certificates(Arc::clone(&self.roots))
+            .with_no_client_auth();
         config.alpn_protocols = alpn.iter().map(|name| name.to_vec()).collect();
         let name = ServerName::try_from(NAME).unwrap();
         let mut stream = TlsConnector::from(Arc::new(config)).connect(name, self.tcp(header).await).await?;

@@ -48,7 +48,7 @@ async fn admitted_people_keep_their_audio_when_three_times_as_many_try_to_join()
     ensure!(people.len() >= MEETING_SIZE, "only {} people could join", people.len());
 
     // The last meeting may have a single person, who hears nobody.
-    let reports = try_join_all(people.chunks_exact(MEETING_SIZE).flatten().map(until_more_audio)).await?;
+    let reports = try_join_all(people.as_chunks::<MEETING_SIZE>().0.iter().flatten().map(until_more_audio)).await?;
     let received: u64 = reports.iter().map(packets).sum();
     let missing: u64 = reports.iter().flat_map(|report| &report.slots).map(|slot| slot.stats.missing_packets).sum();
     ensure!(100 * missing <= received, "{missing} audio packets were lost, and {received} arrived");

@@ -33,7 +33,6 @@ async fn a_rush_waits_its_turn_and_then_survives_the_loss_of_its_node() -> Resul
         students.send(&lecture, Duration::from_millis(2) * number, number % 10 == 0);
     }
     let mut released = Command::new("node")
-        .arg("--experimental-websocket")
         .arg(root.join("released/students.mjs"))
         .arg(str::from_utf8(&library.stdout)?.trim())
         .args((0..15).map(|number| format!("{}/m/{}", cluster.base_url(1 + number % 3), lecture.id)))

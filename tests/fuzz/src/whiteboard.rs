@@ -20,9 +20,9 @@ pub fn whiteboard(data: &[u8]) {
     loop {
         let event = reader.read_event().expect("the picture is not well-formed");
         if let Event::Start(tag) | Event::Empty(tag) = &event {
-            assert!(!matches!(tag.name().as_ref(), b"script" | b"foreignObject"), "{picture}");
+            assert!(!matches!(tag.name().as_ref(), "script" | "foreignObject"), "{picture}");
             for attribute in tag.attributes() {
-                assert!(!attribute.expect("an attribute is malformed").key.as_ref().starts_with(b"on"), "{picture}");
+                assert!(!attribute.expect("an attribute is malformed").key.as_ref().starts_with("on"), "{picture}");
             }
         }
         if event == Event::Eof {

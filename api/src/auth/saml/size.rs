@@ -58,16 +58,16 @@ impl Size {
             let attribute = attribute.map_err(SamlFailure::malformed)?;
             let (name, value) = (attribute.key.into_inner(), &*attribute.value);
             self.nodes += 1;
-            if name.starts_with(b"xmlns") {
-                let quotes = if value.contains(&b'"') { "&quot;".len() } else { 1 };
+            if name.starts_with("xmlns") {
+                let quotes = if value.contains('"') { "&quot;".len() } else { 1 };
                 let bytes = ENTRY_BYTES + name.len() + value.len() * quotes;
                 scope = Scope { all: scope.all + bytes, longest: scope.longest.max(bytes) };
             } else {
                 others += 1;
             }
-            if name.ends_with(b"PrefixList") {
+            if name.ends_with("PrefixList") {
                 // Any other byte may belong to a separator, such as `&#9;`.
-                let prefixes = value.split(|byte| !byte.is_ascii_alphanumeric()).count();
+                let prefixes = value.as_bytes().split(|byte| !byte.is_ascii_alphanumeric()).count();
                 self.prefix_list = self.prefix_list.max(prefixes * ENTRY_BYTES + value.len());
             }
         }

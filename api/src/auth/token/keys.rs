@@ -27,8 +27,8 @@ impl TokenKeys {
             tags.map(|tag| hmac::Key::new(hmac::HMAC_SHA256, tag.as_ref())).collect()
         };
         Self {
-            signing: EncodingKey::from_secret(secret),
-            accepted: secrets.iter().map(|secret| DecodingKey::from_secret(secret)).collect(),
+            signing: EncodingKey::from_secret(secret).expect("a secret is not empty"),
+            accepted: secrets.iter().filter_map(|secret| DecodingKey::from_secret(secret).ok()).collect(),
             derived: Kind::ALL.iter().map(derived).collect(),
         }
     }

@@ -95,9 +95,9 @@ fn decode_logo(text: &str) -> Result<Logo, (&'static str, String)> {
 
 /// Whether the first element is `svg`. Drawing programs put declarations and comments before it.
 fn is_svg(bytes: &[u8]) -> bool {
-    let text = utf_16_lossy(bytes);
-    let mut reader = Reader::from_reader(text.as_deref().map_or(bytes, str::as_bytes));
+    let text = utf_16_lossy(bytes).unwrap_or_else(|| String::from_utf8_lossy(bytes));
+    let mut reader = Reader::from_str(&text);
     let mut events = std::iter::from_fn(|| reader.read_event().ok().filter(|event| *event != Event::Eof));
     let first = events.find(|event| matches!(event, Event::Start(_) | Event::Empty(_)));
-    matches!(first, Some(Event::Start(tag) | Event::Empty(tag)) if tag.local_name().as_ref() == b"svg")
+    matches!(first, Some(Event::Start(tag) | Event::Empty(tag)) if tag.local_name().as_ref() == "svg")
 }

@@ -122,7 +122,7 @@ fn results(state: &State, poll: &Poll, viewer: &Viewer) -> Option<PollResults> {
     tally.votes.resize(poll.content.options.len(), 0);
     // Hide the number of correct answers, which would tell early voters whether they were right.
     let shows_answers = manages || poll.status == PollStatus::Closed;
-    let correct = Some(tally.correct).filter(|_| shows_answers && poll.content.is_quiz());
+    let correct = (shows_answers && poll.content.is_quiz()).then_some(tally.correct);
     Some(PollResults { voters: tally.voters, votes: tally.votes, correct })
 }
 

@@ -52,7 +52,7 @@ impl Reactions {
         if state.cluster_version() < SINCE_CLUSTER_VERSION {
             return Err(Rejection::NotSupportedYet);
         }
-        state.check_permission(meeting, Some(participant).filter(|_| !is_viewer), Permission::React)?;
+        state.check_permission(meeting, (!is_viewer).then_some(participant), Permission::React)?;
         let record = state.participant(meeting, participant);
         let is_anonymous = is_viewer || record.is_some_and(|one| state.is_off_stage(one));
         self.add(meeting, record.and_then(|one| one.room), participant, is_anonymous, emoji);

@@ -154,7 +154,7 @@ impl OpenWhiteboards {
             };
             let everything = seen.is_new || seen.change < seen.complete_at;
             let mut elements = String::new();
-            let client = Some(self.key).filter(|_| !everything);
+            let client = (!everything).then_some(self.key);
             let mut changes = open.live.changes_since(seen.change, client, &seen.known).filter(is_due).peekable();
             while elements.len() < MESSAGE_BYTES
                 && let Some((change, _, element)) = changes.next()

@@ -62,12 +62,22 @@ pub(super) async fn read(body: Body) -> Result<NewDocuments, Failure> {
         xml.extend_from_slice(&chunk);
     }
     let is_small = xml.len() <= PIECE_BYTES;
-    let work = move || parse(&xml).map_err(|error| failure(format!("is not a valid list of documents: {error}")));
+    let mut work =
+        move || parse(&mut xml).map_err(|error| failure(format!("is not a valid list of documents: {error}")));
     Ok(NewDocuments::new(if is_small { work()? } else { QUEUE.run(work).await?? }))
 }
 
-fn parse(xml: &[u8]) -> Result<Vec<SentDocument>, Box<dyn Error>> {
-    let mut reader = Reader::from_reader(xml);
+/// The parser takes only UTF-8, but a file name in another encoding must not stop a class. A lossy copy could triple the body.
+fn mask_invalid_bytes(mut rest: &mut [u8]) {
+    while let Err(error) = str::from_utf8(rest) {
+        rest = &mut rest[error.valid_up_to()..];
+        rest[0] = b'_';
+    }
+}
+
+fn parse(xml: &mut [u8]) -> Result<Vec<SentDocument>, Box<dyn Error>> {
+    mask_invalid_bytes(xml);
+    let mut reader = Reader::from_reader(&*xml);
     reader.config_mut().expand_empty_elements = true;
     let (mut documents, mut open, mut elements) = (Vec::new(), None::<OpenDocument>, 0);
     while documents.len() <= DOCUMENTS_MAX {
@@ -80,12 +90,12 @@ fn parse(xml: &[u8]) -> Result<Vec<SentDocument>, Box<dyn Error>> {
                         format!("it can have {ELEMENTS_MAX} elements, with tags of {TAG_BYTES_MAX} bytes").into()
                     );
                 }
-                if element.name().as_ref() == b"document" {
+                if element.name().as_ref() == "document" {
                     open = Some(OpenDocument::new(&element));
                 }
             }
-            Event::Text(part) => open.as_mut().map_or(Ok(()), |open| open.append(&part))?,
-            Event::CData(part) => open.as_mut().map_or(Ok(()), |open| open.append(&part))?,
+            Event::Text(part) => open.as_mut().map_or(Ok(()), |open| open.append(part.as_bytes()))?,
+            Event::CData(part) => open.as_mut().map_or(Ok(()), |open| open.append(part.as_bytes()))?,
             Event::End(_) => {
                 let Some(OpenDocument { document, is_first, rest }) = open.take() else { continue };
                 if !rest.is_empty() {
@@ -134,8 +144,18 @@ impl OpenDocument {
 }
 
 fn attribute(element: &BytesStart<'_>, name: &str) -> Option<String> {
-    let value = element.try_get_attribute(name).ok()??.value;
-    let raw = String::from_utf8_lossy(&value);
+    let raw = element.try_get_attribute(name).ok()??.value;
     // Moodle does not escape its URL.
     Some(unescape(&raw).map_or_else(|_| raw.to_string(), String::from)).filter(|value| !value.is_empty())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse;
+
+    #[test]
+    fn a_file_name_in_latin_1_does_not_refuse_the_documents() {
+        let mut xml = *b"<modules><document name='Gr\xfc\xdfe.pdf'>JVBERi0=</document></modules>";
+        assert_eq!(parse(&mut xml).unwrap()[0].name, "Gr__e.pdf");
+    }
 }

@@ -123,7 +123,13 @@ impl Worker {
                 let timestamp = self.app.services.clock.now().millis();
                 self.send(Order::Pong(WorkerPong { last_timestamp: ping.timestamp, timestamp })).await?;
             }
-            Some(Report::Register(_) | Report::UpdateJob(_) | Report::SimulateJob(_) | Report::MigrateJob(_))
+            Some(
+                Report::Register(_)
+                | Report::UpdateJob(_)
+                | Report::SimulateJob(_)
+                | Report::MigrateJob(_)
+                | Report::CreateJobToken(_),
+            )
             | None => {}
         }
         Ok(())

@@ -120,7 +120,8 @@ pub(super) fn verify(token: &str, key: &Key, now: Timestamp) -> Result<Claims, P
     // Times are checked below, with the cluster's clock.
     (rules.validate_exp, rules.validate_aud) = (false, false);
     rules.required_spec_claims.clear();
-    let claims = jsonwebtoken::decode::<Value>(token, &DecodingKey::from_secret(key.secret()), &rules)
+    let claims = DecodingKey::from_secret(key.secret())
+        .and_then(|key| jsonwebtoken::decode::<Value>(token, &key, &rules))
         .map_err(|_| invalid("has a wrong signature: sign it with HS256 and the secret of its key"))?
         .claims;
     let claims: Claims = json::read(claims).map_err(unreadable)?;
@@ -145,8 +146,9 @@ pub(super) fn sign(claims: Claims, key: &Key, now: Timestamp) -> String {
     let now = now.millis().div_euclid(1_000);
     claims["nbf"] = (now - LEEWAY).into();
     claims["exp"] = now.saturating_add_unsigned(LIFETIME.as_secs()).into();
-    jsonwebtoken::encode(&Header::default(), &claims, &EncodingKey::from_secret(key.secret()))
-        .expect("HS256 signs with any secret")
+    EncodingKey::from_secret(key.secret())
+        .and_then(|key| jsonwebtoken::encode(&Header::default(), &claims, &key))
+        .expect("HS256 signs with any secret that is not empty")
 }
 
 pub(super) fn invalid(fault: &str) -> Problem {

@@ -38,7 +38,7 @@ async fn an_administrators_secrets_work_only_while_they_are_one() {
         let invitation = post(&world, &eve, "/api/auth/invitations", json!({"email": "spy@example.org"})).await;
         let livekit = post(&world, &eve, "/api/livekit/keys", json!({"name": "App"})).await;
         let claims = json!({"iss": livekit["id"], "exp": get_current_timestamp() + 600, "video": {"roomList": true}});
-        let secret = EncodingKey::from_secret(text(&livekit["secret"]).as_bytes());
+        let secret = EncodingKey::from_secret(text(&livekit["secret"]).as_bytes()).unwrap();
         let uses = [
             ("/api/auth/reset/check", None, reset(&eve).await),
             ("/api/auth/reset/check", None, reset(&second).await),

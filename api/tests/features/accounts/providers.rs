@@ -27,7 +27,7 @@ fn application() -> World {
 fn token(claims: Value) -> String {
     let mut all = json!({"sub": "ada", "exp": get_current_timestamp() + 600});
     all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
-    encode(&Header::new(Algorithm::HS256), &all, &EncodingKey::from_secret(SHARED)).unwrap()
+    encode(&Header::new(Algorithm::HS256), &all, &EncodingKey::from_secret(SHARED).unwrap()).unwrap()
 }
 
 #[tokio::test]

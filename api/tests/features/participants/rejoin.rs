@@ -65,7 +65,7 @@ impl Scene {
     }
 
     async fn ask(&self, token: Option<&str>, method: &str, path: &str, body: Value) -> Answer {
-        let body = Some(&body).filter(|_| method != "GET");
+        let body = (method != "GET").then_some(&body);
         self.world.ask(method, &format!("/api/meeting/{}{path}", self.meeting), token, body).await
     }
 

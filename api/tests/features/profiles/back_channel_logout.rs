@@ -78,7 +78,7 @@ async fn a_malformed_logout_token_is_refused_and_changes_nothing() {
     browser.sign_in(&world, &provider).await;
     let (before, now) = (world.directory.read_local().revision(), get_current_timestamp());
     let [stranger, symmetric] = [provider.issuer; 2].map(MockProvider::new);
-    symmetric.behaviour().signing = (Algorithm::HS256, EncodingKey::from_secret(b"secret"));
+    symmetric.behaviour().signing = (Algorithm::HS256, EncodingKey::from_secret(b"secret").unwrap());
     for (signer, changes, word) in [
         (&stranger, json!({}), "not valid"),
         (&symmetric, json!({}), "HS256"),

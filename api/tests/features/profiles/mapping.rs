@@ -30,7 +30,7 @@ fn ada(addresses: &[&str], roles: &[&str]) -> String {
 fn token_of(id: &str, addresses: &[&str], roles: &[&str]) -> String {
     let expiry = get_current_timestamp() + 600;
     let claims = json!({"sub": id, "campus_id": "campus_123", "email": addresses, "user_type": roles, "exp": expiry});
-    encode(&Header::new(Algorithm::HS256), &claims, &EncodingKey::from_secret(SHARED)).unwrap()
+    encode(&Header::new(Algorithm::HS256), &claims, &EncodingKey::from_secret(SHARED).unwrap()).unwrap()
 }
 
 async fn done(world: &World, method: &str, path: &str, token: &str, body: Value) -> Value {

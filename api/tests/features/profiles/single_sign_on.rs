@@ -318,7 +318,7 @@ async fn an_id_token_must_be_signed_with_a_published_key() {
     let (world, provider, mut browser) = scene();
     provider.behaviour().signing.1 = new_key().0;
     assert_failed(&browser.sign_in(&world, &provider).await, "invalid_id_token", ["signature", "administrator"]);
-    provider.behaviour().signing = (Algorithm::HS256, EncodingKey::from_secret(b"secret"));
+    provider.behaviour().signing = (Algorithm::HS256, EncodingKey::from_secret(b"secret").unwrap());
     assert_failed(&browser.sign_in(&world, &provider).await, "invalid_id_token", ["HS256", "RS256"]);
     for (header, rest, words) in [
         (json!({"alg": "none"}), "e30.", ["none", "RS256"]),

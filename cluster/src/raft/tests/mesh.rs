@@ -90,7 +90,7 @@ impl Mesh {
     fn loses_response(&self, request: &Bytes) -> bool {
         let one_less = |left: u32| left.checked_sub(1);
         request.get(1) == Some(&6)
-            && self.0.responses_to_lose.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok()
+            && self.0.responses_to_lose.try_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok()
     }
 }
 

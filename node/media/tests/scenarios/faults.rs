@@ -36,7 +36,7 @@ impl Subscriber for InjectedBug {
     }
 
     fn event(&self, _: &Event<'_>) {
-        let left = self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
+        let left = self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(1));
         assert!(left != Ok(1), "an injected bug");
     }
 

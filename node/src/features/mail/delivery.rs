@@ -71,7 +71,7 @@ impl Delivery {
             }
             Ok(()) | Err(Failure::NoUnicode) => true,
         };
-        self.connection = Some(connection).filter(|_| is_usable);
+        self.connection = is_usable.then_some(connection);
         result
     }
 

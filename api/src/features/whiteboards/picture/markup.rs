@@ -45,7 +45,7 @@ impl Markup {
 
     /// An element, with the content that `write` adds.
     pub(super) fn element(&mut self, Tag(tag): Tag, write: impl FnOnce(&mut Self)) {
-        let end = BytesEnd::new(String::from_utf8_lossy(tag.name().as_ref()).into_owned());
+        let end = BytesEnd::new(tag.name().as_ref().to_owned());
         self.write(Event::Start(tag));
         write(self);
         self.write(Event::End(end));

@@ -75,12 +75,11 @@ fn check(svg: &str) {
         depth -= i32::from(matches!(event, Event::End(_)));
         let (Event::Start(tag) | Event::Empty(tag)) = &event else { continue };
         depth += i32::from(matches!(event, Event::Start(_)));
-        let name = String::from_utf8_lossy(tag.name().as_ref()).into_owned();
+        let name = tag.name().as_ref().to_owned();
         assert!(NAMES.contains(&name.as_str()), "{name}");
         for attribute in tag.attributes() {
             let attribute = attribute.expect("an attribute");
-            let (key, value) =
-                (String::from_utf8_lossy(attribute.key.as_ref()), String::from_utf8_lossy(&attribute.value));
+            let (key, value) = (attribute.key.into_inner(), attribute.value);
             assert!(!key.starts_with("on") && !value.contains("NaN") && !value.contains("inf"), "{key}={value}");
             let is_harmless = match name.as_str() {
                 "a" => value.starts_with("https://") || value.starts_with("mailto:"),

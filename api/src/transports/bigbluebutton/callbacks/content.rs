@@ -58,7 +58,7 @@ fn signing_key(app: &App, state: &State, origin: &PlatformMeeting, attempts: u32
     let own = state.platform_keys().filter(|key| key.tenant == origin.tenant && key.user == origin.application);
     let valid = own.filter(|key| Integration::new(app, key, ClientAddress::default()).is_ok());
     let secrets: Vec<Vec<u8>> = valid.filter_map(|key| app.signing_secrets.of_platform(key)).collect();
-    secrets.iter().rev().cycle().nth(attempts as usize).map(|secret| EncodingKey::from_secret(secret))
+    secrets.iter().rev().cycle().nth(attempts as usize).and_then(|secret| EncodingKey::from_secret(secret).ok())
 }
 
 fn analytics(state: &State, id: MeetingId, origin: &PlatformMeeting) -> Option<Value> {

@@ -127,7 +127,7 @@ impl State {
         let forgets = |(of, whom): (&TenantId, &UserId)| *of == author.tenant && author.user.as_ref() == Some(whom);
         let forgets_author = forgotten_by(command).is_some_and(forgets);
         let category = if forgets_author { AuditCategory::Own } else { category };
-        let category = Some(category).filter(|_| self.cluster_version() >= 2);
+        let category = (self.cluster_version() >= 2).then_some(category);
         let entry = AuditEntry {
             sequence: self.audit.get_max().map_or(0, |(sequence, _)| *sequence) + 1,
             previous: self.end_of_chain(&author.tenant, category).unwrap_or_default(),

@@ -274,7 +274,7 @@ impl State {
                 let participant = self.participant(meeting, person).ok_or(Rejection::ParticipantNotFound)?;
                 self.check_may_add(ContentKind::Captions, meeting, person)?;
                 // Cluster version 2 does not store who wrote a caption.
-                (CaptionSource::Person, Some(participant.room), Some(person).filter(|_| self.cluster_version() >= 3))
+                (CaptionSource::Person, Some(participant.room), (self.cluster_version() >= 3).then_some(person))
             }
             CaptionWriter::Program => (CaptionSource::Program, None, None),
             CaptionWriter::Typist(person) => {

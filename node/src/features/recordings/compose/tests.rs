@@ -242,7 +242,7 @@ async fn a_recording_becomes_one_video() {
 
     let sound = examine("ffmpeg", &video, "-i VIDEO -f f32le -ac 1 -ar 1000 -").await;
     let samples: Vec<f32> = sound.as_chunks().0.iter().map(|bytes| f32::from_le_bytes(*bytes)).collect();
-    for second in samples.chunks_exact(1_000) {
+    for second in samples.as_chunks::<1_000>().0 {
         assert!(second.iter().any(|sample| sample.abs() > 0.05), "somebody always speaks");
     }
     world.change(RecordingCommand::Delete { meeting: MEETING, recording: RECORDING }).await;

@@ -185,7 +185,7 @@ impl State {
         let mut participant = Participant::clone(participant);
         if left {
             // Cluster version 1 does not record which sources a host has muted.
-            participant.ended = Some(session).filter(|_| self.cluster_version() >= 2 && !waits);
+            participant.ended = (self.cluster_version() >= 2 && !waits).then_some(session);
             self.leave(participant);
         } else if waits {
             self.put_participant(Participant { wait: None, ..participant });

@@ -46,7 +46,7 @@ pub(crate) fn any_command(m: u128, n: u128, p: u128, what: u8, number: u8) -> Co
     match what {
         0 => create(m, n, p, None, number > 1),
         1 => create(m, n, p, Some(p), true),
-        2 => show(n, number > 1, Some(p).filter(|_| number > 2)),
+        2 => show(n, number > 1, (number > 2).then_some(p)),
         3 => Command::Whiteboard(WhiteboardCommand::Delete { meeting, whiteboard }),
         _ => draw(m, n, (0..8).map(|id| drawn(id, number, id, p, if number > 2 { "" } else { "{}" })).collect()),
     }
