@@ -10,6 +10,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 include!(concat!(env!("OUT_DIR"), "/web_client.rs"));
 
 fn main() -> std::process::ExitCode {
+    // A node uses no huge pages, so return freed memory in small pages too, and after one second instead of four.
+    mimalloc::option_set(mimalloc::sys::mi_option_allow_thp, 1);
+    mimalloc::option_set(mimalloc::sys::mi_option_arena_purge_mult, 1);
     plenary_api::web_client::install(WebClient);
     plenary::cli::run(Cli::parse())
 }

@@ -42,7 +42,7 @@ impl Scene {
         let mut roots = RootCertStore::empty();
         roots.add(issued.cert.der().clone()).unwrap();
         let key = PrivateKeyDer::Pkcs8(issued.signing_key.serialize_der().into());
-        let provider = rustls::crypto::aws_lc_rs::default_provider();
+        let provider = default_provider();
         let certificate = CertifiedKey::from_der(vec![issued.cert.der().clone()], key, &provider).unwrap();
         let mut config = Config::default();
         (config.http.url, config.limits.http_connections) = (format!("https://{NAME}"), connections_per_address);
