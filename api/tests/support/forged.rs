@@ -61,7 +61,8 @@ pub(crate) fn forged(claims: &Value, who: &str) -> Vec<(String, String)> {
     let key = json!({"kty": "oct", "k": URL_SAFE_NO_PAD.encode("mallory")});
     let own = URL_SAFE_NO_PAD.encode(json!({"alg": "HS256", "jwk": key}).to_string());
     add("a key of its own in the header", format!("{own}.{payload}.{signature}"));
-    for secret in [&b""[..], b"secret", b"plenary", &SECRET[1..], &[SECRET, SECRET].concat()] {
+    // The library refuses an empty secret. HMAC pads its key with zeros, so one zero byte gives the same signature.
+    for secret in [&b"\0"[..], b"secret", b"plenary", &SECRET[1..], &[SECRET, SECRET].concat()] {
         add(&format!("signed with {} other bytes", secret.len()), signed(Algorithm::HS256, secret, claims));
     }
     for algorithm in [Algorithm::HS384, Algorithm::HS512] {

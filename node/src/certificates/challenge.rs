@@ -22,7 +22,7 @@ const NODE_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) fn certificate(domain: &str, digest: &[u8; 32]) -> Option<Arc<CertifiedKey>> {
     let mut params = CertificateParams::new([domain.to_owned()]).ok()?;
     params.custom_extensions.push(CustomExtension::new_acme_identifier(digest));
-    let key = KeyPair::generate().ok()?;
+    let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).ok()?;
     let certificate = params.self_signed(&key).ok()?;
     let key = any_ecdsa_type(&PrivateKeyDer::Pkcs8(key.serialize_der().into())).ok()?;
     Some(Arc::new(CertifiedKey::new(vec![certificate.der().clone()], key)))

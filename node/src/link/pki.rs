@@ -217,7 +217,7 @@ impl NodeKey {
     /// # Errors
     /// When the system provides no random numbers.
     pub fn generate() -> Result<Self, PkiError> {
-        Ok(Self(KeyPair::generate()?))
+        Ok(Self(KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?))
     }
 
     /// Creates a certificate signing request (DER). It proves possession of the key and contains no other information.
@@ -263,7 +263,7 @@ impl ClusterCa {
     /// # Errors
     /// When the system provides no random numbers.
     pub fn generate(cluster: Uuid, now: Timestamp) -> Result<Self, PkiError> {
-        let key = KeyPair::generate()?;
+        let key = KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256)?;
         let mut params = validity(now, AUTHORITY_DAYS);
         params.distinguished_name = common_name(&format!("plenary cluster {}", cluster.as_simple()));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
@@ -384,6 +384,11 @@ mod tests {
     use super::*;
 
     const NOW: Timestamp = Timestamp::from_millis(1_790_000_000_000);
+
+    #[test]
+    fn a_node_key_uses_p256_whatever_the_default_of_rcgen() {
+        assert_eq!(NodeKey::generate().unwrap().0.algorithm(), &rcgen::PKCS_ECDSA_P256_SHA256);
+    }
 
     #[test]
     fn a_certificate_names_its_node() {

@@ -40,7 +40,7 @@ struct SigningKey {
 
 impl SigningKey {
     fn new(id: &'static str) -> Self {
-        let pair = rcgen::KeyPair::generate().unwrap();
+        let pair = rcgen::KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap();
         Self { id, secret: EncodingKey::from_ec_der(&pair.serialize_der()) }
     }
 
