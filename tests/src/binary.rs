@@ -1,6 +1,6 @@
 //! Finds the `plenary` binary.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 
@@ -13,7 +13,9 @@ pub fn plenary() -> Result<PathBuf> {
         Some(path) => PathBuf::from(path),
         None => {
             let test = std::env::current_exe().context("the path of the test")?;
-            let profile = test.ancestors().nth(2).context("the test is not in PROFILE/deps")?;
+            // How deep a test lies in the profile's folder depends on the version of Cargo.
+            let is_profile = |folder: &&Path| folder.join("incremental").is_dir();
+            let profile = test.ancestors().find(is_profile).context("the test is not in a profile's folder")?;
             profile.join("plenary")
         }
     };
