@@ -18,6 +18,7 @@ from valid_requests import CALLERS, DESTROYS, FORM, HOST, MEETING, RECORDING, UR
 NEED_SERVERS = {
     "POST /api/auth/ldap/test",
     "POST /api/auth/reset/request",
+    *(f"{method} {MEETING}/registrations{path}" for method, path in (("POST", ""), ("POST", "/confirm"), ("PATCH", ""))),
     *(f"{method} {RECORDING}/{path}" for method, path in (("POST", "transcript"), ("POST", "summary"), ("PATCH", "summary"))),
     *(f"POST /api/auth/sso/{path}" for path in ("start", "finish", "logout", "test/start", "test/finish")),
 }

@@ -33,6 +33,7 @@ sessions = []
 POLL = {"question": "Which day suits you?", "options": ["Monday", "Friday"]}
 QUESTION = {"text": "Will there be slides?"}
 CUTS = {"cuts": [{"start_ms": 0, "end_ms": 100}]}
+DATE = {"planned_for": "2030-01-07T09:00:00Z"}
 FORM = "multipart/form-data"
 # The node checks only the signatures of the images.
 SLIDE = {"small": b"RIFF0000WEBPVP8 ", "large": b"RIFF0000WEBPVP8 "}
@@ -122,6 +123,18 @@ def slide(**fields):
     parts = (b'--b\r\nContent-Disposition: form-data; name="%s"\r\n\r\n%s\r\n' % (name.encode(), image) for name, image in SLIDE.items())
     headers = {"Authorization": f"Bearer {HOST}", "Content-Type": f"{FORM}; boundary=b"}
     urllib.request.urlopen(urllib.request.Request(url, b"".join(parts) + b"--b--\r\n", headers, method="PUT"), timeout=DEADLINE_SECONDS).close()
+    return path
+
+
+def shown_slide():
+    path = slide()
+    ask("PATCH", f"/api/meeting/{path['meeting_id']}/whiteboards/{path['whiteboard_id']}", {"shown": True, "page": 1})
+    return path
+
+
+def planned_groups():
+    path = present(features={"breakout_rooms_enabled": True})
+    ask("PUT", f"/api/meeting/{path['meeting_id']}/planned-groups", {**DATE, "groups": [{"name": "Ideas"}]})
     return path
 
 
@@ -458,7 +471,10 @@ GOOD = {
     f"GET {MEETING}/whiteboards/{{whiteboard_id}}/export": of(whiteboard),
     f"GET {MEETING}/whiteboards/{{whiteboard_id}}/slides": of(slide),
     f"GET {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": of(slide),
+    f"GET {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}/sealed": of(shown_slide),
     f"PUT {MEETING}/whiteboards/{{whiteboard_id}}/slides/{{page}}": of(deck, SLIDE),
+    f"PUT {MEETING}/planned-groups": of(planned_groups, {**DATE, "groups": [{"name": "Risks"}]}),
+    f"POST {MEETING}/planned-groups/use": of(planned_groups, DATE),
     f"PUT {PARTICIPANT}/stage": of(invited_on_stage),
     f"POST {MEETING}/breakout-rooms": of(breakout_room, {"rooms": ["Risks"]}),
     f"PATCH {MEETING}/breakout-rooms": of(breakout_room, {"open": True}),
@@ -523,6 +539,7 @@ GOOD = {
     "POST /api/livekit/keys": of(dict, {"name": "Agent"}),
     "DELETE /api/livekit/keys/{key_id}": lambda: ({"key_id": ask("POST", "/api/livekit/keys", {"name": "Agent"})["id"]}, None),
     "GET /api/people/{user_id}/export": lambda: (member()[0], None),
+    "GET /api/people/{user_id}/calls": lambda: (member()[0], None),
     "POST /api/meeting": of(dict, {"meeting_name": "Tried"}),
     f"PUT {MEETING}": of(present, {"meeting_name": "Renamed"}),
     f"PATCH {MEETING}": of(present, {"meeting_name": "Renamed"}),
