@@ -11,7 +11,7 @@ import (
 
 	"github.com/pion/interceptor/pkg/twcc"
 	"github.com/pion/rtp"
-	"github.com/pion/transport/v4/packetio"
+	"github.com/pion/transport/v5/packetio"
 	"github.com/pion/webrtc/v4"
 )
 
@@ -26,19 +26,34 @@ type feedback struct {
 	recorder *twcc.Recorder
 }
 
+// plainBuffer makes Pion's buffer an io.ReadWriteCloser, by leaving out the attributes of packets.
+type plainBuffer struct {
+	*packetio.Buffer
+}
+
+func (buffer plainBuffer) Read(packet []byte) (int, error) {
+	size, _, err := buffer.Buffer.Read(packet, nil)
+	return size, err
+}
+
+func (buffer plainBuffer) Write(packet []byte) (int, error) {
+	return buffer.Buffer.Write(packet, nil)
+}
+
 // recordingBuffer gets the packets of one stream as soon as they are decrypted.
 type recordingBuffer struct {
-	*packetio.Buffer
+	plainBuffer
 	feedback *feedback
 }
 
 var started = time.Now()
 
 func (f *feedback) newBuffer(kind packetio.BufferPacketType, _ uint32) io.ReadWriteCloser {
+	buffer := plainBuffer{packetio.NewBuffer()}
 	if kind == packetio.RTCPBufferPacket {
-		return packetio.NewBuffer()
+		return buffer
 	}
-	return recordingBuffer{packetio.NewBuffer(), f}
+	return recordingBuffer{buffer, f}
 }
 
 func (buffer recordingBuffer) Write(packet []byte) (int, error) {
@@ -49,7 +64,7 @@ func (buffer recordingBuffer) Write(packet []byte) (int, error) {
 		buffer.feedback.recorder.Record(header.SSRC, extension.TransportSequence, time.Since(started).Microseconds())
 		buffer.feedback.Unlock()
 	}
-	return buffer.Buffer.Write(packet)
+	return buffer.plainBuffer.Write(packet)
 }
 
 func (f *feedback) send(pc *webrtc.PeerConnection) {
