@@ -12,11 +12,13 @@
     pages: number;
     /** The screen has more pixels for the page than its small image. */
     needsLarge: boolean;
+    /** The requests of an audience for the large image are spread over this time after a turn. */
+    spreadMs?: number;
     /** Called when another page appears. */
     onshown: (shown: { page: number; ratio: number }) => void;
   }
 
-  let { images, page, pages, needsLarge, onshown }: Props = $props();
+  let { images, page, pages, needsLarge, spreadMs = 0, onshown }: Props = $props();
 
   /** Pages that are only passed through don't need their large image. */
   const LARGE_AFTER_MS = 300;
@@ -26,6 +28,8 @@
   const words = $derived(slideTexts.slides);
   let shown = $state.raw<{ page: number; size: SlideSize; url: string } | undefined>();
   let hasFailed = $state(false);
+  /** The earliest time for the large image of this page. */
+  let largeAt = 0;
   const isOnPage = $derived(shown?.page === page);
   /** The image to load, if any. These are derived, so that a change of other props doesn't restart the download. */
   const wantedPage = $derived(page);
@@ -57,8 +61,11 @@
       if (size === 'small') onshown({ page: number, ratio: image.naturalWidth / image.naturalHeight });
     }
 
-    if (size === 'small') untrack(() => void load(size, FIRST_RETRY_MS));
-    else timer = setTimeout(() => void load(size, FIRST_RETRY_MS), LARGE_AFTER_MS);
+    const start = (): void => void load(size, FIRST_RETRY_MS);
+    if (size === 'small') {
+      largeAt = performance.now() + Math.random() * untrack(() => spreadMs);
+      untrack(start);
+    } else timer = setTimeout(start, Math.max(LARGE_AFTER_MS, largeAt - performance.now()));
     return () => {
       isWanted = false;
       clearTimeout(timer);

@@ -24,7 +24,7 @@
   import { imports } from './import.svelte';
   import { isClickerKey, targetOf } from './keys';
   import { presents } from './presenter';
-  import { SlideImages } from './slide-images';
+  import { SlideImages, SPREAD_MS } from './slide-images';
   import SlideButton from './SlideButton.svelte';
   import SlideDrawing from './SlideDrawing.svelte';
   import SlideImage from './SlideImage.svelte';
@@ -308,6 +308,7 @@
               {page}
               {pages}
               needsLarge={Math.max(picture.width, picture.height) * devicePixelRatio > SLIDE_LIMITS.side}
+              spreadMs={isShown && !isPresenter ? SPREAD_MS : 0}
               onshown={(shown) => (visible = shown)}
             />
           {/if}

@@ -6,8 +6,8 @@ import { ignoreFailedRequest } from '../../rest/errors';
 export type SlideSize = 'small' | 'large';
 
 const KEPT = 20;
-/** The requests of a large audience for the next page are spread over this time. */
-const SPREAD_MS = 3000;
+/** The requests of a large audience for the next page, and for a large image, are spread over this time. */
+export const SPREAD_MS = 3000;
 
 export class SlideImages {
   /** The least recently used comes first. */

@@ -1,6 +1,6 @@
 import { PlenaryError, type RenderedSlide, type SlidesInfo, type WhiteboardInfo } from '@plenary/client';
 import { fireEvent, render, screen, waitFor } from '@testing-library/svelte/pure';
-import { afterEach, describe, expect, it, vi } from 'vitest';
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { SlideImport } from './import.svelte';
 import { targetOf } from './keys';
@@ -99,18 +99,18 @@ describe('keys', () => {
 });
 
 describe('the image', () => {
-  function show(needsLarge = false) {
+  function show(needsLarge = false, spreadMs = 0) {
     vi.spyOn(HTMLImageElement.prototype, 'decode').mockResolvedValue();
     const requests: { name: string; resolve: (image: Blob) => void; reject: (error: Error) => void }[] = [];
     const load = (page: number, size: string): Promise<Blob> =>
       new Promise((resolve, reject) => requests.push({ name: `${String(page)} ${size}`, resolve, reject }));
     const onshown = vi.fn();
-    const { rerender } = render(SlideImage, { images: { load }, page: 1, pages: 9, needsLarge, onshown });
+    const { rerender } = render(SlideImage, { images: { load }, page: 1, pages: 9, needsLarge, spreadMs, onshown });
     const next = async (name: string) => {
       await waitFor(() => expect(requests[0]?.name).toBe(name));
       return requests.shift();
     };
-    return { next, rerender, onshown };
+    return { next, requests, rerender, onshown };
   }
 
   it('keeps a page until the next has loaded, and drops a late response', async () => {
@@ -136,6 +136,18 @@ describe('the image', () => {
     (await next('1 large'))?.resolve(new Blob());
     await waitFor(() => expect(screen.getByTestId('slide').dataset['size']).toBe('large'));
     expect(screen.queryByRole('alert')).toBeNull();
+  });
+
+  it("spreads an audience's requests for the large image", async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    vi.spyOn(Math, 'random').mockReturnValueOnce(0.5);
+    const { requests } = show(true, 3000);
+    requests.shift()?.resolve(new Blob());
+    await vi.advanceTimersByTimeAsync(1400);
+    expect([screen.getByTestId('slide').dataset['size'], requests]).toEqual(['small', []]);
+    await vi.advanceTimersByTimeAsync(200);
+    expect(requests).toMatchObject([{ name: '1 large' }]);
   });
 });
 
