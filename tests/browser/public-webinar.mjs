@@ -59,7 +59,10 @@ async function register({ open, mail, meeting, look }, name, address) {
 
   const link = await mail.link(address, /#confirm=/u);
   assert.ok(!JSON.stringify(mail.to(address)).includes(name), 'a stranger chooses no text of the first mail');
+  assert.equal(address !== ZOE && (await hasReceived(page, ZOE)), false, 'the page of the registration names no other registrant');
   await follow(page, link);
+  await byId(page, 'confirm-registration').waitFor();
+  await page.reload();
   await click(page, 'confirm-registration');
   await eventually('the registration waits', page, () => document.querySelector('h1')?.textContent.includes('Waiting for approval'));
   return page;

@@ -15,6 +15,7 @@
   import { errorMessage } from '../rest/errors';
   import { confirmationIn, invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
+  import { rememberConfirmation } from '../storage/confirmation';
   import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
   import { loadPrefs } from '../storage/prefs';
   import { keyIn, linkWith } from '../storage/secrets';
@@ -39,7 +40,8 @@
   const devices = new DeviceSetup();
   const { media } = devices;
   // Before `Entry` takes the fragment out of the address.
-  const confirmation = confirmationIn(location.hash);
+  // svelte-ignore state_referenced_locally
+  const confirmation = rememberConfirmation(meeting, location.hash);
   // `meeting` never changes during the life of a page.
   // svelte-ignore state_referenced_locally
   const entry = new Entry(meeting);

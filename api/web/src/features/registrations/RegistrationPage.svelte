@@ -5,6 +5,7 @@
   import { errorMessage } from '../../rest/errors';
   import { linkTo, signInLink } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
+  import { forgetConfirmation } from '../../storage/confirmation';
   import { text } from '../../text';
   import Message from '../../ui/Message.svelte';
   import MeetingFacts from '../meetings/MeetingFacts.svelte';
@@ -36,6 +37,7 @@
   /** It takes a click, because mail servers open the links in incoming emails. */
   async function confirm(): Promise<void> {
     result = await api.inMeeting(meeting, 'POST', 'registrations/confirm', { token: confirmation });
+    forgetConfirmation(meeting);
   }
 </script>
 
@@ -61,7 +63,9 @@
     <button class="button" data-testid="confirm-registration" onclick={() => void requests.create(confirm)}>
       {words.confirm}
     </button>
-    {#if requests.error !== ''}<a class="button plain" href={link}>{words.register}</a>{/if}
+    {#if requests.error !== ''}
+      <a class="button plain" href={link} onclick={() => forgetConfirmation(meeting)}>{words.register}</a>
+    {/if}
     {@render failure()}
   </Message>
 {:else if isSent}
