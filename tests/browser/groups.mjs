@@ -97,6 +97,9 @@ story('groups solve the task on the slide', async (site) => {
   await says(bob, 'slides-tile', 'Room');
   await says(bob, 'slide-text', 'Page 2');
   assert.equal(await has(bob, '[data-testid=draw-on-slide]'), true);
+  await click(bob, 'draw-on-slide');
+  await shows(bob, 'the other group', 0);
+  await showsStrokes(bob, false);
   assert.deepEqual([await statusFor(ada, `whiteboards/${sheet}`), await statusFor(bob, `whiteboards/${sheet}`)], [200, 404]);
 
   await click(teacher, 'close-rooms');

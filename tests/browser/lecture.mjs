@@ -166,7 +166,7 @@ story(`a lecture with ${SIZE} scripted students`, async (site, t) => {
   const recordedFrom = Date.now();
   await click(student, 'consent-agree');
   await receivesMedia(student, 'the student');
-  const turnMs = await turnSlides(site, t, student, PAGES);
+  const { pageMs: turnMs } = await turnSlides(site, t, student, PAGES);
   await says(student, 'slide-text', `Page ${PAGES}`);
   await look(host, 'lecture-slide-host');
   await look(student, 'lecture-slide-student');

@@ -1,5 +1,5 @@
 // A webinar through the interface alone, on three nodes with production limits: a host, two attendees' pages and a scripted crowd. It runs
-// in Chromium, where the pages are also inspected, and in Firefox. `scripts/bench webinar` runs it with 5,000 people and enforces the time limit.
+// in Chromium, where the pages are also inspected, and in Firefox. `scripts/bench webinar` runs it with 5,000 people and enforces the time limits.
 import assert from 'node:assert/strict';
 
 import { decoded, endMeeting, eventually, inbound, receivesMedia, reload, until } from './lib/browser.mjs';
@@ -20,6 +20,8 @@ const ASKER = 0;
 const PAGES = 6;
 /** The goal for the time from the start of a poll until the host sees all votes. */
 const VOTE_MS = 10_000;
+/** The goal for the time from a page turn until 95 % of the crowd have the slide. */
+const TURN_MS = 500;
 
 async function attend({ open, meeting, look }, number) {
   const page = await open(`/m/${meeting}`, mutableDevices);
@@ -171,7 +173,7 @@ story(`a webinar with ${SIZE} scripted attendees`, async (site, t) => {
   const voteMs = await runPoll(site, [guest, listener], 'webinar-poll');
   t.diagnostic(`all have voted after ${Math.round(voteMs)} ms`);
   await present(site, 'webinar-slides-dialog');
-  await turnSlides(site, t, listener, PAGES);
+  const { crowdMs } = await turnSlides(site, t, listener, PAGES);
   await visitStage(site, guest, listener);
   await stayOnStage(site, t, guest, listener);
   await removeListener(site, listener);
@@ -179,4 +181,5 @@ story(`a webinar with ${SIZE} scripted attendees`, async (site, t) => {
   await endMeeting(host);
   await checkAttendance(site);
   reportDuration(t, 'until all have voted', voteMs, VOTE_MS);
+  reportDuration(t, 'until 95 % of the crowd have a turned slide', crowdMs, TURN_MS);
 });

@@ -224,7 +224,7 @@ export async function turn(host, key) {
   await host.keyboard.press(key);
 }
 
-/** Turns from the first slide to the last. Prints how soon they showed, and returns the 95th percentile for `reader`'s page, in ms. */
+/** Turns from the first slide to the last. Prints how soon they showed, and returns the 95th percentiles for `reader`'s page and the crowd. */
 export async function turnSlides({ host, crowd }, t, reader, last) {
   const everyoneHas = (page) => crowd.until(`the crowd has slide ${page}`, async () => (await crowd.observed()).pages[page]?.length === SIZE - RECEIVERS);
   await Promise.all([showsSlide(reader, 1), everyoneHas(1)]);
@@ -241,7 +241,7 @@ export async function turnSlides({ host, crowd }, t, reader, last) {
   const kB = Math.round(observed.slide_bytes / sum(Object.values(observed.pages), ({ length }) => length) / 1000);
   t.diagnostic(`${turns.length} turns, until a page shows the slide: ${describe(ofPage)}`);
   t.diagnostic(`until the crowd has it (${kB} kB): ${describe(ofCrowd)}; ${ofCrowd.length} of ${turns.length * (SIZE - RECEIVERS)} downloads ended before the next turn`);
-  return quantile(ofPage, 0.95);
+  return { pageMs: quantile(ofPage, 0.95), crowdMs: quantile(ofCrowd, 0.95) };
 }
 
 /** Fills in the form for a poll with three options. */

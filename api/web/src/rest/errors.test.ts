@@ -33,6 +33,14 @@ it('has a text for every code of the server that a person can meet', () => {
   expect([...codes].filter((code) => !known.includes(code)).sort()).toEqual(FOR_PROGRAMS);
 });
 
+it('names a limit and the way on, instead of a conflict', () => {
+  const refusal = (name: string) => errorMessage({ code: 'CONFLICT', message: 'too many', limit: { name, max: 20 } });
+  expect(refusal('whiteboards_per_date')).toBe(
+    'A meeting can have 20 PDFs and whiteboards on each date. Delete one first.',
+  );
+  expect(refusal('webhooks')).toMatch(/^The limit of 20 is reached\..*too many/u);
+});
+
 it('has a message of its own for a code that it knows', () => {
   const error = new ApiError(401, 'AUTHENTICATION_REQUIRED', 'a user token is needed: send `Authorization`');
   expect(errorMessage(error)).toBe(text.errors.AUTHENTICATION_REQUIRED);
