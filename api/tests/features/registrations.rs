@@ -137,6 +137,8 @@ async fn a_stranger_learns_nothing_and_can_send_neither_their_words_nor_many_ema
     let mails = lesson.mails("victim@example.org");
     assert_eq!(mails.len(), 3);
     assert!(!format!("{mails:?}").contains("pills"), "{mails:?}");
+    assert_eq!(outline(lesson.request("Victim+1@example.org", "A").await), known);
+    assert_eq!(lesson.mails("victim+1@example.org"), []);
 
     let token = lesson.join_with(lesson.register("amy@example.org").await["invitation"].as_str().unwrap()).await;
     for path in ["/registrations", "/registrations/export", "/participants", "/invitees", ""] {
@@ -149,6 +151,28 @@ async fn a_stranger_learns_nothing_and_can_send_neither_their_words_nor_many_ema
             answer.text
         );
     }
+}
+
+#[tokio::test]
+async fn only_hosts_find_registered_people_and_their_addresses_among_the_participants() {
+    let lesson = webinar("automatic").await;
+    lesson.host("PATCH", "", json!({"participants": ["kim"], "presenters": ["pat"]})).await;
+    lesson.register(ZOE).await;
+    lesson.host("POST", "/start", json!({})).await;
+    for user in ["kim", "pat"] {
+        lesson.enter(user).await;
+    }
+    let mentions = async |text: &str| {
+        let mut found = Vec::new();
+        for user in ["host", "pat", "kim"] {
+            found.push(lesson.succeed(user, "GET", "/participants", Value::Null).await.to_string().contains(text));
+        }
+        found
+    };
+    assert_eq!(mentions("Zoe").await, [true, false, false]);
+    let joined = lesson.join_with(&lesson.latest_link(ZOE)).await.json();
+    lesson.server.world.connect(&lesson.id, joined["data"]["participant_id"].as_str().unwrap()).await;
+    assert_eq!((mentions("Zoe").await, mentions(ZOE).await), (vec![true; 3], vec![true, false, false]));
 }
 
 #[tokio::test]

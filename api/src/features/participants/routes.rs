@@ -5,7 +5,7 @@ use std::sync::Arc;
 use plenary_directory::model::{
     MailQuota, Meeting, MeetingId, NodeId, Participant, ParticipantId, ParticipantStatus, Role, UserId, is_same_address,
 };
-use plenary_directory::state::{Applied, Command, Invitee, Proposal, ProposalId, Rejection, State};
+use plenary_directory::state::{Applied, Command, ContentKind, Invitee, Proposal, ProposalId, Rejection, State};
 use uuid::Uuid;
 
 use super::join::{self, MAX_NAME_LENGTH};
@@ -134,10 +134,13 @@ fn find_page(
 ) -> Option<Paged<ParticipantList>> {
     let (id, sees_addresses) = (request.id, request.sees_addresses(state));
     let meeting = state.meeting(id)?;
+    let sees_registrations = request.may(state, ContentKind::Registrations.readers());
     let shown = |one: &Participant| match one.status {
         ParticipantStatus::Removed => false,
         // Invited people may have only an email address, which must stay private.
-        ParticipantStatus::Invited | ParticipantStatus::Waiting => sees_addresses,
+        ParticipantStatus::Invited | ParticipantStatus::Waiting => {
+            sees_addresses && (one.registered_at.is_none() || sees_registrations || request.owns(one))
+        }
         ParticipantStatus::Joining
         | ParticipantStatus::Connected
         | ParticipantStatus::Reconnecting

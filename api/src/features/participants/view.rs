@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use plenary_directory::model::{
     Participant, ParticipantId, ParticipantStatus, Permission, PublishedTrack, Role, Source, Timestamp,
 };
-use plenary_directory::state::{RosterEntry, State};
+use plenary_directory::state::{ContentKind, RosterEntry, State};
 use plenary_protocol::{Member, PermissionName, StageName, TrackInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -114,10 +114,13 @@ impl ParticipantView {
         }
     }
 
-    /// The participant as the caller may see them: room tokens and guests get no user ids and addresses of others.
+    /// The participant as the caller may see them: room tokens and guests get no user ids and addresses of others,
+    /// and only hosts get those of people who have registered.
     pub(crate) fn for_caller(request: &ParticipantRequest, state: &State, one: &Participant) -> Self {
         let view = Self::new(one);
-        if request.owns(one) || request.sees_addresses(state) { view } else { view.without_addresses() }
+        let sees_address = request.sees_addresses(state)
+            && (one.registered_at.is_none() || request.may(state, ContentKind::Registrations.readers()));
+        if request.owns(one) || sees_address { view } else { view.without_addresses() }
     }
 
     pub(super) fn without_addresses(self) -> Self {

@@ -27,7 +27,7 @@ pub const REGISTRATIONS_MAX: usize = if cfg!(test) { 4 } else { 10_000 };
 /// How long the link in a confirmation email is valid, from [`Mail::written_at`].
 pub const CONFIRMATION_LIFETIME: Duration = Duration::from_hours(48);
 
-/// The maximum number of valid, unused confirmation emails to one address: for one meeting, and for all of a tenant's.
+/// The maximum number of valid, unused confirmation emails to one mailbox: for one meeting, and for all of a tenant's.
 const CONFIRMATIONS_MAX: (usize, usize) = (3, 10);
 
 /// A confirmed registration that is not approved.
@@ -135,10 +135,6 @@ impl State {
         Duration::from_millis(self.now.millis_since(mail.written_at)) < CONFIRMATION_LIFETIME
     }
 
-    fn confirmations_to<'s>(&'s self, meeting: &'s Meeting, folded: &'s str) -> impl Iterator<Item = &'s Mail> {
-        self.mails_to(&meeting.tenant, folded).filter(|mail| matches!(mail.kind, MailKind::Confirmation { .. }))
-    }
-
     fn request_registration(
         &mut self,
         meeting: &Meeting,
@@ -150,9 +146,8 @@ impl State {
         // Strangers can use up only half of a quota, so that invitations and reminders still go out.
         let half = MailQuota { per_user: quota.per_user.div_ceil(2), per_tenant: quota.per_tenant.div_ceil(2) };
         self.check_mail_quota(&meeting.tenant, &meeting.creator, 1, half)?;
-        let folded = address.to_lowercase();
         let unused: Vec<&Mail> =
-            self.confirmations_to(meeting, &folded).filter(|mail| self.can_be_confirmed(mail)).collect();
+            self.confirmations_to(&meeting.tenant, address).filter(|mail| self.can_be_confirmed(mail)).collect();
         let own = unused.iter().filter(|mail| mail.meeting == meeting.id).count();
         if own < CONFIRMATIONS_MAX.0 && unused.len() < CONFIRMATIONS_MAX.1 {
             self.queue_mail(meeting, &[], address.to_owned(), MailKind::Confirmation { name: name.to_owned() });
@@ -170,7 +165,8 @@ impl State {
             return Err(Rejection::ParticipantRemoved);
         }
         drop(known);
-        let used = self.confirmations_to(meeting, &folded).filter(|mail| mail.meeting == meeting.id);
+        let used = self.confirmations_to(&meeting.tenant, address);
+        let used = used.filter(|mail| mail.meeting == meeting.id && is_same_address(&mail.address, address));
         let used: Vec<_> = used.map(|mail| mail.id).collect();
         if self.registrant(meeting.id, address).is_some() {
             // Somebody who has lost their link registers again.

@@ -11,7 +11,7 @@ use std::ops::Bound;
 use imbl::OrdSet;
 use uuid::Uuid;
 
-use crate::model::{ApiKey, Invitation, Mail, MailStatus, MeetingId, TenantId, UserId};
+use crate::model::{ApiKey, Invitation, Mail, MailKind, MailStatus, MeetingId, TenantId, UserId};
 
 /// A search key.
 #[derive(Debug, Clone, Hash)]
@@ -20,6 +20,8 @@ pub(crate) enum Term<'a> {
     MailsAbout(MeetingId),
     /// A tenant's emails to an address (lower case).
     MailsTo(&'a TenantId, Cow<'a, str>),
+    /// A tenant's emails that ask to confirm a registration, by their [`mailbox`].
+    ConfirmationsTo(&'a TenantId, String),
     /// The emails that a user has triggered; see [`Mail::sender`].
     MailsBy(&'a TenantId, &'a UserId),
     /// The emails of a tenant.
@@ -122,6 +124,12 @@ fn lower_case(address: &str) -> Cow<'_, str> {
     Cow::Owned(address.to_lowercase())
 }
 
+/// An address in lower case and without its `+tag` (RFC 5233), since all tags reach the same person.
+pub(crate) fn mailbox(address: &str) -> String {
+    let (local, domain) = address.rsplit_once('@').unwrap_or((address, ""));
+    format!("{}@{domain}", local.split_once('+').map_or(local, |(user, _)| user)).to_lowercase()
+}
+
 pub(crate) fn terms_of_mail(mail: &Mail) -> impl Iterator<Item = Term<'_>> {
     let terms = [
         Term::MailsAbout(mail.meeting),
@@ -129,7 +137,9 @@ pub(crate) fn terms_of_mail(mail: &Mail) -> impl Iterator<Item = Term<'_>> {
         Term::Mails(&mail.tenant),
         Term::MailsWith(&mail.tenant, std::mem::discriminant(&mail.status)),
     ];
-    terms.into_iter().chain(mail.sender().map(|sender| Term::MailsBy(&mail.tenant, sender)))
+    let is_confirmation = matches!(mail.kind, MailKind::Confirmation { .. });
+    let confirmation = is_confirmation.then(|| Term::ConfirmationsTo(&mail.tenant, mailbox(&mail.address)));
+    terms.into_iter().chain(mail.sender().map(|sender| Term::MailsBy(&mail.tenant, sender))).chain(confirmation)
 }
 
 pub(crate) fn terms_of_key(key: &ApiKey) -> impl Iterator<Item = Term<'_>> {

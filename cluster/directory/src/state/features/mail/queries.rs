@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::mem::discriminant;
 
 use super::State;
-use crate::model::{Mail, MailId, MailStatus, MeetingId, TenantId, Timestamp, UserId};
-use crate::state::index::lookup::Term;
+use crate::model::{Mail, MailId, MailKind, MailStatus, MeetingId, TenantId, Timestamp, UserId};
+use crate::state::index::lookup::{Term, mailbox};
 
 impl State {
     /// The emails about a tenant's meetings, oldest first.
@@ -49,12 +49,19 @@ impl State {
             .filter(move |mail| mail.meeting == meeting)
     }
 
-    /// The tenant's emails to an address, which is in lower case.
-    pub(crate) fn mails_to<'s>(&'s self, tenant: &'s TenantId, address: &'s str) -> impl Iterator<Item = &'s Mail> {
-        let found = self.index.lookup.find(&Term::MailsTo(tenant, address.into())).map(MailId::from_uuid);
-        found
-            .filter_map(|id| self.mail(id))
-            .filter(move |mail| mail.tenant == *tenant && mail.address.to_lowercase() == address)
+    /// The tenant's emails that ask to confirm a registration of this address, with any `+tag`.
+    pub(crate) fn confirmations_to<'s>(
+        &'s self,
+        tenant: &'s TenantId,
+        address: &str,
+    ) -> impl Iterator<Item = &'s Mail> + use<'s> {
+        let wanted = mailbox(address);
+        let found = self.index.lookup.find(&Term::ConfirmationsTo(tenant, wanted.clone())).map(MailId::from_uuid);
+        found.filter_map(|id| self.mail(id)).filter(move |mail| {
+            matches!(mail.kind, MailKind::Confirmation { .. })
+                && mail.tenant == *tenant
+                && mailbox(&mail.address) == wanted
+        })
     }
 
     /// The tenant's emails that may be addressed to one of `addresses` (lower case) or sent by `user`, oldest first.
