@@ -163,6 +163,17 @@ async fn decks_are_counted_for_each_date_and_the_refusal_names_the_limit() {
 }
 
 #[tokio::test]
+async fn only_hosts_prepare_a_deck_for_a_date() {
+    let course = course(json!({})).await;
+    course.begin(&["host", "kim"]).await;
+    course.succeed("kim", "POST", "/whiteboards", json!({"slides": true})).await;
+    assert_eq!(
+        course.ask("kim", "POST", "/whiteboards", json!({"slides": true, "planned_for": DATE})).await.status,
+        403
+    );
+}
+
+#[tokio::test]
 async fn a_series_keeps_more_chat_and_questions_with_every_ten_dates() {
     let mut course = course(json!({})).await;
     let mut allowances = Vec::new();
@@ -205,6 +216,18 @@ async fn groups_begin_with_the_current_slide_and_the_host_can_show_one_to_all() 
 
     course.host("DELETE", &deck, Value::Null).await;
     assert_eq!(course.get("host", &adas).await["slides"], Value::Null, "the group keeps its whiteboard");
+}
+
+#[tokio::test]
+async fn a_group_keeps_its_slide_when_a_room_is_added_at_a_later_one() {
+    let course = course(json!({})).await;
+    let deck = course.add_deck(json!({"name": "Task"}), 2).await;
+    let ids = course.begin(&["ada", "host"]).await;
+    course.show(&deck, 1).await;
+    course.open_rooms(&ids[..1]).await;
+    course.show(&deck, 2).await;
+    course.host("POST", "/breakout-rooms", json!({"rooms": ["Latecomers"]})).await;
+    assert_eq!(course.pages("ada", &course.worksheet_of("ada").await).await, ["Task 1"]);
 }
 
 #[tokio::test]

@@ -125,6 +125,10 @@ async fn create(
 ) -> Result<Created<ApiResponse<Option<WhiteboardView>>>, Problem> {
     let NewWhiteboard { name, is_shown, annotates, has_slides, planned_for } = body.read(read_new)?;
     let state = request.check(Action::TakePart).await?;
+    // Each date has a limit of its own, so attendees could otherwise use up that of the series.
+    if planned_for.is_some() {
+        request.check_in(&state, Action::ManageActivities)?;
+    }
     let me = request.participant(&state);
     // Require a participant record, except from hosts, who can prepare whiteboards without ever having joined.
     if me.is_none() && !request.viewer(&state).is_host {
@@ -292,7 +296,7 @@ fn read_new(fields: &mut Fields<'_>) -> Option<NewWhiteboard> {
     fields.about("shown", "Show the whiteboard to everyone in the caller's room, replacing any other.");
     fields.about("annotates", "The `id` of the participant whose shared screen is annotated.");
     fields.about("slides", "Create a whiteboard for slides. Attendees don't see it until it is shown.");
-    fields.about("planned_for", "For `slides`: the start of the occurrence for which they are prepared.");
+    fields.about("planned_for", "For `slides`: the start of the occurrence for which a host prepares them.");
     let new = NewWhiteboard {
         planned_for: fields.time("planned_for"),
         name: fields.text("name", 1..=MAX_NAME),

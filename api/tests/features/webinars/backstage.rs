@@ -123,6 +123,17 @@ async fn nothing_is_recorded_backstage_and_going_live_starts_the_automatic_recor
 }
 
 #[tokio::test]
+async fn going_live_closes_the_polls_and_hides_the_whiteboard_of_the_rehearsal() {
+    let (lesson, _) = rehearsed().await;
+    lesson.host("POST", "/polls", json!({"question": "SECRET", "options": ["a", "b"]})).await;
+    lesson.host("POST", "/whiteboards", json!({"name": "SECRET", "shown": true})).await;
+    lesson.host("POST", "/go-live", json!({})).await;
+    lesson.enter("kim").await;
+    let all = everything(&lesson, &lesson.server.world.token("kim")).await;
+    assert!(all.contains(r#""polls":[]"#) && !all.contains("SECRET"), "{all}");
+}
+
+#[tokio::test]
 async fn a_new_role_takes_a_person_backstage_or_out_of_it() {
     let (lesson, _) = rehearsed().await;
     let joined = lesson.join("kim").await;

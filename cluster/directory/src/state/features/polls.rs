@@ -331,6 +331,13 @@ impl State {
         Ok(Applied::Done)
     }
 
+    pub(crate) fn close_polls(&mut self, meeting: MeetingId) {
+        let open = self.polls(meeting).filter(|poll| poll.status == PollStatus::Open);
+        for poll in open.cloned().collect::<Vec<Poll>>() {
+            self.put_poll(Poll { status: PollStatus::Closed, closed_at: Some(self.now), ..poll });
+        }
+    }
+
     /// Deletes a poll if it still exists.
     fn delete_poll(&mut self, meeting: MeetingId, id: PollId) {
         if self.polls.contains_key(&(meeting, id)) {

@@ -475,7 +475,7 @@ impl State {
 
     /// Hides all whiteboards of a meeting. They can still be read.
     pub(crate) fn end_whiteboards(&mut self, meeting: MeetingId) {
-        self.delete_blank_worksheets(meeting, None);
+        self.delete_blank_worksheets(meeting, |_| false);
         if self.whiteboards(meeting).any(|one| one.is_shown) {
             self.hide_whiteboards(meeting, |_| true);
             self.emit(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });

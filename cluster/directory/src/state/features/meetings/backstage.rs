@@ -12,7 +12,9 @@ impl State {
         }
         if self.is_backstage(id) {
             self.close_backstage(id);
-            self.clear_rehearsed_rooms(id, meeting.started_at);
+            // Attendees get whatever is open or shown when they arrive.
+            self.close_polls(id);
+            self.clear_rehearsed_boards(id, meeting.started_at);
             self.reset_rehearsed_decks(id, meeting.started_at);
             self.keep_only_current_pages(id);
             // A caption of what was said a moment ago must not reach those who arrive now.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::model::{MeetingId, ParticipantId, Poll, PollId, PollStatus};
+use crate::model::{MeetingId, ParticipantId, Poll, PollId};
 use crate::state::State;
 
 /// The maximum number of votes that one log entry deletes, so that ending a large meeting does not delay other
@@ -18,10 +18,7 @@ impl State {
     /// Closes the open polls of an ending meeting, and deletes the individual votes in anonymous polls. If there are
     /// many votes, the leader deletes the rest in batches.
     pub(crate) fn end_polls(&mut self, meeting: MeetingId) {
-        let open = self.polls(meeting).filter(|poll| poll.status == PollStatus::Open);
-        for poll in open.cloned().collect::<Vec<Poll>>() {
-            self.put_poll(Poll { status: PollStatus::Closed, closed_at: Some(self.now), ..poll });
-        }
+        self.close_polls(meeting);
         let has_secrets =
             |poll: &&Poll| poll.content.is_anonymous && self.votes.prefixed(&poll.id, None).next().is_some();
         let secret: Vec<PollId> = self.polls(meeting).filter(has_secrets).map(|poll| poll.id).collect();

@@ -18,7 +18,9 @@ impl State {
         }
         let (source, presenter) = (Some(slides.source.unwrap_or((deck.id, slides.page))), slides.presenter);
         let started_at = self.meeting(meeting).and_then(|record| record.started_at);
-        self.delete_blank_worksheets(meeting, source);
+        // A room that is added later must not cost the others their task.
+        let is_in_use = |one: &Whiteboard| one.is_shown && !rooms.iter().any(|room| Some(room.id) == one.room);
+        self.delete_blank_worksheets(meeting, |one| one.source() == source || is_in_use(one));
         for room in rooms {
             let is_own = |one: &&Whiteboard| {
                 (one.source(), one.room) == (source, Some(room.id)) && Some(one.created_at) >= started_at
@@ -57,10 +59,11 @@ impl State {
         }
     }
 
-    /// Deletes the worksheets on which nobody has drawn, except those of the slide `kept`.
-    pub(super) fn delete_blank_worksheets(&mut self, meeting: MeetingId, kept: Option<(WhiteboardId, u16)>) {
+    /// Deletes the worksheets on which nobody has drawn, except those that are kept.
+    pub(super) fn delete_blank_worksheets(&mut self, meeting: MeetingId, is_kept: impl Fn(&Whiteboard) -> bool) {
         let is_blank = |one: &&Whiteboard| {
-            one.source().is_some_and(|source| Some(source) != kept)
+            one.source().is_some()
+                && !is_kept(one)
                 && self.whiteboard_size(one.id).elements == 0
                 && !self.has_archived(meeting, SegmentKind::Drawing(one.id))
                 && !self.is_held(meeting, *one)
@@ -71,13 +74,13 @@ impl State {
         }
     }
 
-    /// Deletes the worksheets that were handed out `since` the start, and hides what else breakout rooms show.
-    pub(crate) fn clear_rehearsed_rooms(&mut self, meeting: MeetingId, since: Option<Timestamp>) {
+    /// Deletes the worksheets that were handed out `since` the start, and hides all but the main room's slides.
+    pub(crate) fn clear_rehearsed_boards(&mut self, meeting: MeetingId, since: Option<Timestamp>) {
         let sheets = self.whiteboards(meeting).filter(|one| one.source().is_some() && Some(one.created_at) >= since);
         for id in sheets.map(|one| one.id).collect::<Vec<_>>() {
             self.remove_whiteboard(meeting, id);
         }
-        self.hide_whiteboards(meeting, |one| one.room.is_some());
+        self.hide_whiteboards(meeting, |one| one.room.is_some() || one.slides.is_none());
         self.emit_once(EventKind::ListChanged { meeting, list: MeetingList::Whiteboards });
     }
 
