@@ -106,6 +106,21 @@ async fn a_visit_by_hosts_alone_is_preparation_and_leaves_the_last_date_as_it_wa
 }
 
 #[tokio::test]
+async fn a_prepared_poll_that_was_only_tried_out_is_a_draft_again() {
+    let mut course = course(json!({})).await;
+    let new = json!({"question": "Clear?", "options": ["a", "b"], "status": "draft", "planned_for": DATE});
+    let poll = format!("/polls/{}", text(&course.host("POST", "/polls", new).await["id"]));
+    for (users, status) in [(&["host"][..], "draft"), (&["host", "kim"], "closed")] {
+        course.begin(users).await;
+        let opened = course.host("PATCH", &poll, json!({"status": "open"})).await;
+        assert_eq!(opened["results"]["voters"], 0);
+        course.host("PUT", &format!("{poll}/vote"), json!({"choices": [0]})).await;
+        course.finish().await;
+        assert_eq!(course.get("host", &poll).await["status"], status);
+    }
+}
+
+#[tokio::test]
 async fn a_recorded_visit_is_no_preparation() {
     let mut course = course(json!({})).await;
     course.begin(&["host"]).await;

@@ -259,6 +259,7 @@ impl State {
         declarations().filter_map(|kind| kind.close).for_each(|close| close(self, id));
         if is_preparation || self.is_backstage(id) {
             self.reset_rehearsed_decks(id, meeting.started_at);
+            self.reset_rehearsed_polls(id);
         }
         self.close_backstage(id);
         self.close_breakouts(id);

@@ -338,6 +338,19 @@ impl State {
         }
     }
 
+    /// Turns the polls that are prepared for a date, and were only tried out in this occurrence, back into drafts.
+    pub(crate) fn reset_rehearsed_polls(&mut self, meeting: MeetingId) {
+        let current = self.meeting(meeting).map(|record| record.occurrence);
+        let tried = self.polls(meeting).filter(|poll| {
+            poll.content.planned_for.is_some() && poll.status != PollStatus::Draft && Some(poll.occurrence) == current
+        });
+        for poll in tried.cloned().collect::<Vec<Poll>>() {
+            self.remove_poll(meeting, poll.id);
+            let (status, unlinked) = (PollStatus::Draft, Tally::default());
+            self.put_poll(Poll { status, opened_at: None, closed_at: None, unlinked, ..poll });
+        }
+    }
+
     /// Deletes a poll if it still exists.
     fn delete_poll(&mut self, meeting: MeetingId, id: PollId) {
         if self.polls.contains_key(&(meeting, id)) {
