@@ -164,7 +164,7 @@ it("repeats nothing of the backstage once the webinar is live", async () => {
   push(settings);
   await text.finish();
   await pass(10_000);
-  expect([text.draft, sent()]).toEqual([undefined, backstage]);
+  expect([text.draft, text.lines, sent()]).toEqual([undefined, [], backstage]);
 });
 
 it("reads only what its typist has encrypted for that line", async () => {

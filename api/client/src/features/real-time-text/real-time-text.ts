@@ -53,16 +53,16 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
     this.lines = earlier;
     this.#sender = new LineSender(meeting);
     const follow = (): void => this.#interruptIf(!this.canType);
-    let wasBackstage = meeting.settings.backstage === true;
-    const leaveBackstage = ({ backstage = false }): void => {
-      // The audience must not get the repetitions of a rehearsal's lines.
-      if (wasBackstage && !backstage) this.#interrupt();
-      wasBackstage = backstage;
-    };
     const clear = (): void => {
       this.#stop();
       this.lines = [];
       this.emit("changed", this);
+    };
+    let wasBackstage = meeting.settings.backstage === true;
+    const leaveBackstage = ({ backstage = false }): void => {
+      // The audience must not get the repetitions of a rehearsal's lines.
+      if (wasBackstage && !backstage) clear();
+      wasBackstage = backstage;
     };
     this.#subscriptions = [
       meeting.on("real_time_text", (push) => this.#read(push)),
@@ -151,10 +151,7 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
   }
 
   #interruptIf(isMuted: boolean): void {
-    if (isMuted && this.#draft !== undefined) this.#interrupt();
-  }
-
-  #interrupt(): void {
+    if (!isMuted || this.#draft === undefined) return;
     this.#draft = undefined;
     this.#sender.stop();
     this.emit("changed", this);
