@@ -64,7 +64,10 @@ async function register({ open, mail, meeting, look }, name, address) {
   await byId(page, 'confirm-registration').waitFor();
   await page.reload();
   await click(page, 'confirm-registration');
-  await eventually('the registration waits', page, () => document.querySelector('h1')?.textContent.includes('Waiting for approval'));
+  const waits = () => eventually('the registration waits', page, () => document.querySelector('h1')?.textContent.includes('Waiting for approval'));
+  await waits();
+  await page.reload();
+  await waits();
   return page;
 }
 

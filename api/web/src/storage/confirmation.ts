@@ -3,15 +3,26 @@ import { confirmationIn } from '../rest/link';
 import { inTab } from './store';
 
 const PREFIX = 'plenary.confirmation.';
+const PENDING = 'plenary.pending.';
 
 /** Any other link to the meeting replaces the token. */
 export function rememberConfirmation(meeting: string, hash: string): string | undefined {
   if (hash === '') return inTab.get(PREFIX + meeting);
   const token = confirmationIn(hash);
+  forgetConfirmation(meeting);
   inTab.set(PREFIX + meeting, token);
   return token;
 }
 
 export function forgetConfirmation(meeting: string): void {
-  inTab.set(PREFIX + meeting, undefined);
+  inTab.removeIf((key) => [PREFIX + meeting, PENDING + meeting].includes(key));
+}
+
+/** The registration is confirmed and waits for approval, so a reload asks for its status with the same token. */
+export function markPending(meeting: string): void {
+  inTab.set(PENDING + meeting, 'yes');
+}
+
+export function isPending(meeting: string): boolean {
+  return inTab.get(PENDING + meeting) !== undefined;
 }

@@ -21,7 +21,10 @@
 
   let wasOpen = false;
   $effect(() => {
-    if (wasOpen && !breakouts.isOpen) onclosed();
+    if (wasOpen && !breakouts.isOpen) {
+      onclosed();
+      if (WARNINGS.some((seconds) => announcement === words.closesSoon(seconds))) announcement = '';
+    }
     wasOpen = breakouts.isOpen;
   });
 

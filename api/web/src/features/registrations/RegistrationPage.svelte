@@ -1,11 +1,12 @@
 <script lang="ts">
   // The public page of a meeting that requires a registration. It also confirms one, from the link in an email.
   import { type Api, ApiError, type ConfirmedRegistration, type MeetingPreview } from '@plenary/client';
+  import { onMount } from 'svelte';
 
   import { errorMessage } from '../../rest/errors';
   import { linkTo, signInLink } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
-  import { forgetConfirmation } from '../../storage/confirmation';
+  import { forgetConfirmation, isPending, markPending } from '../../storage/confirmation';
   import { text } from '../../text';
   import Message from '../../ui/Message.svelte';
   import MeetingFacts from '../meetings/MeetingFacts.svelte';
@@ -37,8 +38,13 @@
   /** It takes a click, because mail servers open the links in incoming emails. */
   async function confirm(): Promise<void> {
     result = await api.inMeeting(meeting, 'POST', 'registrations/confirm', { token: confirmation });
-    forgetConfirmation(meeting);
+    if (result.status === 'pending') markPending(meeting);
+    else forgetConfirmation(meeting);
   }
+
+  onMount(() => {
+    if (isPending(meeting)) void requests.create(confirm);
+  });
 </script>
 
 {#snippet failure()}
