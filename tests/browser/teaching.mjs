@@ -181,15 +181,19 @@ test('a phone that is held sideways shows a slide at its full height', async (t)
   const student = await join(await site.open(`/m/${site.meeting}`), 'Sam');
   await writePoll(site.host);
   for (const id of ['save-poll', 'close-panel']) await click(site.host, id);
+  await byId(student, 'poll-prompt').waitFor();
   for (const [name, page] of Object.entries({ student, host: site.host })) {
     await page.setViewportSize({ width: 844, height: 390 });
-    await eventually('the slide has the height of the screen', page, () => document.querySelector('[data-testid=slide]')?.getBoundingClientRect().height > 385);
-    const hidden = await page.evaluate(() => [...document.querySelectorAll('footer button, [data-testid=slides-tile] header button')].filter((button) => {
-      const { x, y, width, height } = button.getBoundingClientRect();
-      return !button.contains(document.elementFromPoint(x + width / 2, y + height / 2));
-    }).map(({ ariaLabel }) => ariaLabel));
+    // The slide and the bars adapt in different frames.
+    await eventually(`the slide has the height of the screen, and the ${name} can reach all buttons`, page, () => {
+      const isReachable = (button) => {
+        const { x, y, width, height } = button.getBoundingClientRect();
+        return button.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+      };
+      const buttons = [...document.querySelectorAll('footer button, [data-testid=slides-tile] header button')];
+      return document.querySelector('[data-testid=slide]')?.getBoundingClientRect().height > 385 && buttons.every(isReachable);
+    });
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/teaching-sideways-${name}.png` });
-    assert.deepEqual(hidden, [], `the ${name} can reach all buttons`);
   }
   assert.ok(await has(student, '[data-testid=poll-prompt]'));
   assert.deepEqual(site.pages.flatMap(({ faults }) => faults), []);

@@ -300,7 +300,7 @@ export async function runPoll({ host, crowd, look }, voters, view) {
 export async function present({ host, look }, view) {
   await fromMore(host, 'slides');
   await byId(host, 'present').waitFor();
-  await look?.(host, view);
+  if (view !== undefined) await look(host, view);
   await click(host, 'present');
   await showsSlide(host, 1);
   await says(host, 'slide-text', 'Page 1');

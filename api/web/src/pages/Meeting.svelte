@@ -12,10 +12,10 @@
   import { Entry } from '../features/meetings/entry.svelte';
   import { returningText } from '../features/participants/en';
   import { recordingText } from '../features/recordings/en';
+  import { rememberConfirmation } from '../features/registrations/confirmation';
   import { errorMessage } from '../rest/errors';
   import { confirmationIn, invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
-  import { rememberConfirmation } from '../storage/confirmation';
   import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
   import { loadPrefs } from '../storage/prefs';
   import { keyIn, linkWith } from '../storage/secrets';

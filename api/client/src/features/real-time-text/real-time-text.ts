@@ -1,9 +1,9 @@
 // Real-time text (EN 301 549 §6.2): whoever may speak can type instead, and the room reads the text as it is typed.
-import { Emitter } from "../../events";
-import type { Meeting } from "../../meeting";
-import type { RealTimeTextInfo } from "../../protocol/messages";
-import { decryptLine } from "./line-cipher";
-import { LineSender } from "./line-sender";
+import { Emitter } from '../../events';
+import type { Meeting } from '../../meeting';
+import type { RealTimeTextInfo } from '../../protocol/messages';
+import { decryptLine } from './line-cipher';
+import { LineSender } from './line-sender';
 
 /** A line of real-time text. */
 export interface TypedLine {
@@ -56,7 +56,7 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
     const clear = (): void => {
       this.#stop();
       this.lines = [];
-      this.emit("changed", this);
+      this.emit('changed', this);
     };
     let wasBackstage = meeting.settings.backstage === true;
     const leaveBackstage = ({ backstage = false }): void => {
@@ -65,28 +65,21 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
       wasBackstage = backstage;
     };
     this.#subscriptions = [
-      meeting.on("real_time_text", (push) => this.#read(push)),
-      meeting.on("mute", ({ source, muted }) =>
-        this.#interruptIf(source === "microphone" && muted),
-      ),
-      meeting.on("mute_all", ({ source }) =>
-        this.#interruptIf(source === "microphone"),
-      ),
-      meeting.on("settings", follow),
-      meeting.on("settings", leaveBackstage),
-      meeting.on("participants", follow),
-      meeting.on("arrived", () => this.#sender.forgetFinished()),
-      meeting.on("room", clear),
-      meeting.on(
-        "phase",
-        (phase) => (phase === "idle" || phase === "ended") && clear(),
-      ),
+      meeting.on('real_time_text', (push) => this.#read(push)),
+      meeting.on('mute', ({ source, muted }) => this.#interruptIf(source === 'microphone' && muted)),
+      meeting.on('mute_all', ({ source }) => this.#interruptIf(source === 'microphone')),
+      meeting.on('settings', follow),
+      meeting.on('settings', leaveBackstage),
+      meeting.on('participants', follow),
+      meeting.on('arrived', () => this.#sender.forgetFinished()),
+      meeting.on('room', clear),
+      meeting.on('phase', (phase) => (phase === 'idle' || phase === 'ended') && clear()),
     ];
   }
 
   /** Whether we may speak, and therefore type. */
   get canType(): boolean {
-    return this.meeting.me !== undefined && this.meeting.may("unmute");
+    return this.meeting.me !== undefined && this.meeting.may('unmute');
   }
 
   /** The ids of those who are typing now, which can include us. Show them like active speakers. */
@@ -103,24 +96,11 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
    * Shows the room our line so far. Call it after each change; it does nothing unless we `canType`. `line` continues a
    * line from before a reload.
    */
-  type(
-    text: string,
-    line = this.#draft?.line ?? Math.floor(Math.random() * 2 ** 31),
-  ): void {
+  type(text: string, line = this.#draft?.line ?? Math.floor(Math.random() * 2 ** 31)): void {
     const { me } = this.meeting;
     if (me === undefined || !this.canType) return;
-    const typist = {
-      participant: me.id,
-      name: me.name,
-      unverified: me.unverified === true,
-      isOwn: true,
-    };
-    this.#draft = {
-      ...typist,
-      line,
-      text: [...text].slice(0, RealTimeText.MAX_LENGTH).join(""),
-      isFinished: false,
-    };
+    const typist = { participant: me.id, name: me.name, unverified: me.unverified === true, isOwn: true };
+    this.#draft = { ...typist, line, text: [...text].slice(0, RealTimeText.MAX_LENGTH).join(''), isFinished: false };
     this.#sender.show(this.#draft);
     this.#put(this.#draft);
   }
@@ -128,14 +108,13 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
   /** Finishes our line, and waits while the call moves to another node. Throws a `PlenaryError` if it is refused. */
   async finish(): Promise<void> {
     const line = this.#draft;
-    if (line === undefined || line.text.trim() === "") return;
+    if (line === undefined || line.text.trim() === '') return;
     this.#draft = undefined;
     const sent = this.#sender.finish(line);
-    this.emit("changed", this);
+    this.emit('changed', this);
     await sent;
     // After a move to another room, the line is gone.
-    if (this.lines.some((one) => isSame(one, line)))
-      this.#put({ ...line, isFinished: true });
+    if (this.lines.some((one) => isSame(one, line))) this.#put({ ...line, isFinished: true });
   }
 
   dispose(): void {
@@ -154,59 +133,36 @@ export class RealTimeText extends Emitter<RealTimeTextEvents> {
     if (!isMuted || this.#draft === undefined) return;
     this.#draft = undefined;
     this.#sender.stop();
-    this.emit("changed", this);
+    this.emit('changed', this);
   }
 
   #read(push: RealTimeTextInfo): void {
-    const {
-      participant,
-      name,
-      line,
-      unverified = false,
-      finished = false,
-    } = push;
+    const { participant, name, line, unverified = false, finished = false } = push;
     const receive = (text: string | undefined): void => {
       if (text === undefined) return;
-      const now = {
-        participant,
-        name,
-        line,
-        unverified,
-        text,
-        isOwn: false,
-        isFinished: finished,
-      };
+      const now = { participant, name, line, unverified, text, isOwn: false, isFinished: finished };
       const before = this.lines.find((one) => isSame(one, now));
       // Senders repeat their lines.
-      if (
-        before?.isFinished === true ||
-        (!finished && text === (before?.text ?? ""))
-      )
-        return;
+      if (before?.isFinished === true || (!finished && text === (before?.text ?? ''))) return;
       this.#put(now);
-      if (finished && text !== "") this.emit("finished", now);
+      if (finished && text !== '') this.emit('finished', now);
     };
     const { encryption } = this.meeting;
     if (encryption === undefined) receive(push.text);
-    else
-      this.#reading = this.#reading
-        .then(() => decryptLine(encryption, push))
-        .then(receive, () => undefined);
+    else this.#reading = this.#reading.then(() => decryptLine(encryption, push)).then(receive, () => undefined);
   }
 
   #put(line: TypedLine): void {
     const isKnown = this.lines.some((one) => isSame(one, line));
-    const lines = isKnown
-      ? this.lines.map((one) => (isSame(one, line) ? line : one))
-      : [...this.lines, line];
-    this.lines = lines.filter(({ text }) => text !== "").slice(-MAX_LINES);
+    const lines = isKnown ? this.lines.map((one) => (isSame(one, line) ? line : one)) : [...this.lines, line];
+    this.lines = lines.filter(({ text }) => text !== '').slice(-MAX_LINES);
     const rest = (): void => {
       this.#typists.delete(line.participant);
-      this.emit("changed", this);
+      this.emit('changed', this);
     };
     clearTimeout(this.#typists.get(line.participant));
     this.#typists.set(line.participant, setTimeout(rest, ACTIVE_MS));
-    this.emit("changed", this);
+    this.emit('changed', this);
   }
 }
 

@@ -6,10 +6,10 @@
   import { errorMessage } from '../../rest/errors';
   import { linkTo, signInLink } from '../../rest/link';
   import { Requests } from '../../rest/requests.svelte';
-  import { forgetConfirmation, isPending, markPending } from '../../storage/confirmation';
   import { text } from '../../text';
   import Message from '../../ui/Message.svelte';
   import MeetingFacts from '../meetings/MeetingFacts.svelte';
+  import { forgetConfirmation, isPending, markPending } from './confirmation';
   import { registrationsText as words } from './en-portal';
 
   /** `confirmation` is the token from a confirmation link. */

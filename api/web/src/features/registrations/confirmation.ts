@@ -1,6 +1,6 @@
 // The token from a registration's confirmation link. The page takes it out of the address, so the tab keeps it for a reload.
-import { confirmationIn } from '../rest/link';
-import { inTab } from './store';
+import { confirmationIn } from '../../rest/link';
+import { inTab } from '../../storage/store';
 
 const PREFIX = 'plenary.confirmation.';
 const PENDING = 'plenary.pending.';
