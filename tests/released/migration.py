@@ -72,6 +72,8 @@ def migrate(nodes: list[Node], new: Path, stored: dict[str, Any]) -> None:
         print(f"{step}: {len(before)} responses of {len(asked)} nodes, 0 differences")
 
     before = responses(nodes[0])
+    # This field reports the migration itself. 0.2.0 doesn't have it.
+    before["ada /api/me"]["data"].pop("cluster_version", None)
     with running_call(nodes, new):
         for node in nodes:
             restart(node, new, {"storage.archive_seconds": 0})
