@@ -228,6 +228,8 @@ export async function turn(host, key) {
 export async function turnSlides({ host, crowd }, t, reader, last) {
   const everyoneHas = (page) => crowd.until(`the crowd has slide ${page}`, async () => (await crowd.observed()).pages[page]?.length === SIZE - RECEIVERS);
   await Promise.all([showsSlide(reader, 1), everyoneHas(1)]);
+  // The first page is read for as long as the others, or nobody would have prefetched the second.
+  if (CHECK_LIMITS) await sleep(Math.max(500, SIZE));
   for (let page = 2; page <= last; page++) {
     await turn(host, 'PageDown');
     // A node accepts ten turns a second. Measurements leave time for the downloads of one turn to end before the next.
