@@ -264,8 +264,11 @@ impl Class {
         ensure!(sound.heard() == speaking && sound.frames.is_empty(), "the sound has {:?}", sound.heard());
         ensure!(!thumbnail.seen().is_empty(), "the thumbnail is blank");
         let active = Vec::from_iter(list(&playback["sound"]["active"]).map(span));
-        let in_video = |ms: u64| active.iter().map(|one| ms.clamp(one.start, one.end) - one.start).sum::<u64>();
-        ensure!(sound.sound_ms.abs_diff(in_video(u64::MAX)) <= 20, "{} ms of sound for {active:?}", sound.sound_ms);
+        let active_ms = active.iter().map(|one| one.end - one.start).sum();
+        ensure!(sound.sound_ms.abs_diff(active_ms) <= 20, "{} ms of sound for {active:?}", sound.sound_ms);
+        // The MP4 is the scenes in a row. The player's sound has whole packets, so it can end a little before a cut.
+        let scenes = Vec::from_iter(list(&playback["scenes"]).map(span));
+        let in_video = |ms: u64| scenes.iter().map(|one| ms.clamp(one.start, one.end) - one.start).sum::<u64>();
 
         let mut seen = BTreeSet::new();
         for slide in list(&playback["slides"]) {
@@ -290,7 +293,12 @@ impl Class {
                     is_in_scene && *colours == [who].into(),
                     "{clip} shows {colours:?} at {at_ms} ms, in {scene:?}"
                 );
-                ensure!(in_mp4.iter().any(|seen| seen.contains(&who)), "the MP4 does not show {clip} at {at_ms} ms");
+                ensure!(
+                    in_mp4.iter().any(|seen| seen.contains(&who)),
+                    "the MP4 does not show {clip} at {at_ms} ms, its own {} ms, but changes at {:?}",
+                    in_video(at_ms),
+                    video.changes()
+                );
             }
             seen.extend(decoded.seen());
         }

@@ -154,6 +154,11 @@ impl Decoded {
         self.frames.iter().rfind(|(time, _)| *time <= at_ms).map(|(_, seen)| seen.clone()).unwrap_or_default()
     }
 
+    /// The first frame of each run with the same colours.
+    pub(super) fn changes(&self) -> Vec<&(u64, BTreeSet<Colour>)> {
+        self.frames.chunk_by(|one, next| one.1 == next.1).map(|run| &run[0]).collect()
+    }
+
     pub(super) fn heard(&self) -> BTreeSet<Colour> {
         self.sounds.iter().flat_map(|(_, heard)| heard).copied().collect()
     }
