@@ -89,7 +89,7 @@ export function watchSignals() {
       const isShown = video.classList.contains('shown');
       if (isShown && !signals.colours.includes(colour)) signals.colours.push(colour);
       // A seek can end in the middle of a flash.
-      const follows = last?.medium === medium && Math.abs(mediaTime - last.mediaTime) < 0.4 && at - last.at < 500;
+      const follows = last !== undefined && last.medium === medium && Math.abs(mediaTime - last.mediaTime) < 0.4 && at - last.at < 500;
       if (isShown && follows && colour === '111' && last.colour !== '111') signals.flashes.push({ at, before: last.colour, tileHeight: video.classList.contains('tile') ? video.videoHeight : 0 });
       last = { medium, mediaTime, colour, at };
     };
