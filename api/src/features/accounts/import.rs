@@ -144,10 +144,13 @@ async fn import(
         return Ok(ApiResponse::new(before.revision(), result).with_message("Dry run: nobody was invited"));
     }
     let people: Vec<InvitedPerson> = result.people.iter().filter_map(ImportedUser::to_invite).collect();
-    let message = match result.skipped.len() {
+    let mut message = match result.skipped.len() {
         0 => format!("People invited: {}", people.len()),
         skipped => format!("People invited: {}. Rows skipped: {skipped}", people.len()),
     };
+    if result.is_encoding_guessed {
+        message += ". The file's encoding was guessed: if the names are garbled, save it as CSV UTF-8";
+    }
     let mut revision = before.revision();
     if !people.is_empty() {
         let (tenant, number) = (admin.tenant.clone(), Uuid::new_v4().as_u64_pair().1);
