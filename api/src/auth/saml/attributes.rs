@@ -62,6 +62,8 @@ const EMAILS: &[&str] = &[
     "urn:oid:0.9.2342.19200300.100.1.3",
     "mail",
     "email",
+    // Keycloak's mapper "X500 email".
+    "urn:oid:1.2.840.113549.1.9.1",
 ];
 const ROLES: &[&str] = &[
     "http://schemas.microsoft.com/ws/2008/06/identity/claims/role",
@@ -85,6 +87,8 @@ const GROUPS: &[&str] = &[
     "eduPersonEntitlement",
     "urn:oid:1.3.6.1.4.1.5923.1.1.1.9",
     "eduPersonScopedAffiliation",
+    // Keycloak's mapper "Group list".
+    "member",
 ];
 
 /// Microsoft Entra ID sends this link in place of too many groups.
@@ -228,7 +232,10 @@ impl SamlUsers {
         }
         let addresses = sent.best(&candidates, |text| text.contains('@'));
         if addresses.is_empty() {
-            report.warn("email_missing", missing("email address, so invitations don't reach the user", "email"));
+            // A scoped affiliation has an `@` too.
+            let unread = sent.unread(&[&candidates, GROUPS].concat(), |_, value| value.contains('@'));
+            let message = missing("email address, so invitations don't reach the user", "email");
+            report.warn("email_missing", unread.map_or(message, |name| not_read(name, "an email address", "email")));
         }
         addresses
     }
@@ -236,15 +243,26 @@ impl SamlUsers {
     fn attributes(&self, sent: &Sent<'_>, report: &mut Report) -> Attributes {
         let addresses = self.addresses(sent, report);
         let [roles, groups] = [ROLES, GROUPS].map(|usual| names(self.attributes.user_type.as_deref(), usual));
-        let groups: BTreeSet<String> =
-            sent.all(&[&roles[..], &groups].concat()).into_iter().map(str::to_owned).collect();
+        let read = [&roles[..], &groups].concat();
+        let groups: BTreeSet<String> = sent.all(&read).into_iter().map(str::to_owned).collect();
         if self.mapping.listed_type(|value| groups.contains(value)) != Some(ADMIN) {
-            self.explain_roles(sent, &groups, report);
+            self.explain_roles(sent, &read, &groups, report);
         }
         Attributes { roles: sent.best(&roles, |role| role != MEMBER && can_be_user_type(role)), groups, addresses }
     }
 
-    fn explain_roles(&self, sent: &Sent<'_>, values: &BTreeSet<String>, report: &mut Report) {
+    fn explain_roles(&self, sent: &Sent<'_>, read: &[&str], values: &BTreeSet<String>, report: &mut Report) {
+        let is_listed = |value: &str| self.mapping.listed_type(|listed| listed == value).is_some();
+        let is_named_so = |name: &str| ["group", "role"].iter().any(|word| name.to_lowercase().contains(word));
+        let looks_so = |name: &str, value: &str| is_listed(value) || is_named_so(name) || value.starts_with('/');
+        if let Some(name) = sent.unread(&[read, &[GROUPS_LINK]].concat(), looks_so) {
+            let message = not_read(name, "a role or group", "user_type");
+            if sent.all(&[name]).into_iter().any(is_listed) {
+                report.warn("roles_unread", message);
+            } else {
+                report.inform("roles_unread", message);
+            }
+        }
         if sent.values.contains_key(GROUPS_LINK) {
             let message = "the provider sent only a link in place of the groups, as it does for users in very many \
                 groups: let it send only the groups that are assigned to this application, or use roles";
@@ -300,6 +318,12 @@ impl<'a> Sent<'a> {
         names.iter().map(usable).find(|values: &BTreeSet<String>| !values.is_empty()).unwrap_or_default()
     }
 
+    /// The name of an attribute that is not among those `read`, but looks like one by its name and a value.
+    fn unread(&self, read: &[&str], looks_so: impl Fn(&str, &str) -> bool) -> Option<&'a str> {
+        let mut others = self.values.iter().filter(|(name, _)| !IDS.contains(name) && !read.contains(name));
+        others.find(|(name, values)| values.iter().any(|value| looks_so(name, value))).map(|(name, _)| *name)
+    }
+
     fn first(&self, names: &[&str]) -> Option<&'a str> {
         self.all(names).first().copied()
     }
@@ -333,8 +357,43 @@ fn missing(what: &str, key: &str) -> String {
     format!("the provider sent no {what}: release the attribute there, or set `attributes.{key}` in `auth.saml`")
 }
 
+fn not_read(name: &str, what: &str, key: &str) -> String {
+    format!("`{name}` looks like {what}, but is not read: set `attributes.{key}` in `auth.saml` to that name")
+}
+
 fn no_user_id(problem: String) -> SamlFailure {
     let fix = "let the provider send a persistent NameID, or set `attributes.user` in `auth.saml` to an attribute that \
         never changes";
     SamlFailure::new("no_user_id", problem, fix)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read(attributes: &[(&'static str, &'static str)]) -> (Attributes, Vec<String>) {
+        let values = attributes.iter().map(|(name, value)| (*name, vec![*value])).collect();
+        let mapping = Mapping { admins: vec!["/it".to_owned()], ..Mapping::default() };
+        let (users, mut report) = (SamlUsers { mapping, ..SamlUsers::default() }, Report::default());
+        let found = users.attributes(&Sent { values, format: "" }, &mut report);
+        (found, report.notes.into_iter().map(|note| note.message).filter(|text| text.contains("not read")).collect())
+    }
+
+    #[test]
+    fn keycloaks_own_mappers_are_read() {
+        let (found, unread) = read(&[("urn:oid:1.2.840.113549.1.9.1", "ada@example.org"), ("member", "/it")]);
+        assert!(found.addresses.contains("ada@example.org") && found.groups.contains("/it") && unread.is_empty());
+    }
+
+    #[test]
+    fn an_unread_address_or_group_is_named() {
+        let scoped =
+            [("eduPersonPrincipalName", "ada@example.org"), ("eduPersonScopedAffiliation", "staff@example.org")];
+        assert_eq!(read(&scoped).1, Vec::<String>::new());
+        let (_, unread) = read(&[("contact", "ada@example.org"), ("teams", "/it")]);
+        assert!(
+            unread[0].starts_with("`contact` looks like an email address") && unread[0].contains("attributes.email")
+        );
+        assert!(unread[1].starts_with("`teams` looks like a role or group"), "{unread:?}");
+    }
 }

@@ -81,7 +81,7 @@ async fn post_request(app: App, query: Parameters) -> Result<Response, Problem> 
          <input type=\"hidden\" name=\"RelayState\" value=\"{state}\"></form>"
     );
     // Chromium would apply `form-action` to the provider's redirects too, which may lead to other hosts.
-    Ok(script_page(&body, SUBMIT_SCRIPT, ""))
+    Ok(script_page("Signing in", &body, SUBMIT_SCRIPT, ""))
 }
 
 fn read_request(fields: &mut Fields<'_>) -> Option<(String, String, String)> {
@@ -106,14 +106,14 @@ async fn hand_over(app: App, form: JsonObject) -> Result<Response, Problem> {
     }
     let [response, state, page] = [response, state, page].map(|text| escape(text).into_owned());
     let body = format!("<body data-response=\"{response}\" data-state=\"{state}\" data-page=\"{page}\">");
-    Ok(script_page(&body, HAND_OVER_SCRIPT, "form-action 'none'; "))
+    Ok(script_page("Signing in", &body, HAND_OVER_SCRIPT, "form-action 'none'; "))
 }
 
 /// A page that only runs `script`. `body` begins with its start tag. `directives` go into the content security policy.
-pub(crate) fn script_page(body: &str, script: &str, directives: &str) -> Response {
+pub(crate) fn script_page(title: &str, body: &str, script: &str, directives: &str) -> Response {
     let html = format!(
         "<!doctype html><html lang=\"en\"><meta charset=\"utf-8\"><meta name=\"color-scheme\" content=\"light dark\">\
-         <title>Signing in</title>{body}<script>{script}</script></body></html>"
+         <title>{title}</title>{body}<script>{script}</script></body></html>"
     );
     let hash = STANDARD.encode(digest(&SHA256, script.as_bytes()));
     let policy =
