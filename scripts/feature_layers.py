@@ -27,8 +27,8 @@ LAYERS = [
     "chat+files+whiteboards polls questions streams",
     "attendance placement",
     "breakouts+captions+codes+livekit+meetings+moderation+participants+platforms+policies+recordings",
-    "accounts integrations registrations stays webinars",
-    "handover profiles",
+    "accounts registrations stays webinars",
+    "handover integrations profiles",
     "nodes",
     "privacy",
 ]

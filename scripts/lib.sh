@@ -89,6 +89,17 @@ need_micromamba() {
     "(https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html) and try again"
 }
 
+# need_keycloak: unpacks Keycloak to .run/keycloak.
+need_keycloak() {
+  local version=26.7.3 to=$ROOT/.run/keycloak
+  up_to_date keycloak $version "$to/bin/kc.sh" && return
+  say "installing Keycloak $version to .run"
+  rm -rf "$to" && mkdir -p "$to" || exit
+  mvn -q -B dependency:copy "-Dartifact=org.keycloak:keycloak-quarkus-dist:$version:tar.gz" "-DoutputDirectory=$to" </dev/null >&2 ||
+    die "could not download Keycloak (is Maven Central reachable?)"
+  tar -xzf "$to"/*.tar.gz -C "$to" --strip-components=1 && rm "$to"/*.tar.gz && stamp keycloak $version
+}
+
 # pip_install FOLDER ARGUMENT…: installs Python packages to an emptied folder.
 pip_install() {
   python3 -m pip --version >/dev/null 2>&1 || packages pip3:python3-pip

@@ -49,7 +49,7 @@ pub use invitation::{invite, invited_until};
 pub(crate) use invitation::{parse as parse_invitation, secret_in as invitation_secret, token_in as invitation_token};
 pub use issuer::{Issuer, Keys};
 pub use key::mint as mint_key;
-pub(crate) use key::{parse as parse_key, verify as verify_key};
+pub(crate) use key::{has_secret as has_key_secret, parse as parse_key, verify as verify_key};
 pub use keyring::{Keyring, KeyringError};
 pub(crate) use mapping::Mapped;
 pub use mapping::{Attributes, Mapping};

@@ -108,6 +108,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Webinars", webinars::routes::endpoints()),
         tagged("Whiteboards", whiteboards::routes::endpoints()),
         tagged("Whiteboards", whiteboards::slides::routes::endpoints()),
+        tagged("Whiteboards", whiteboards::slides::conversion::endpoints()),
     ];
     features.into_iter().flatten().collect()
 }

@@ -144,8 +144,10 @@ fn responses(endpoint: &Endpoint, success: Success, example: Option<&Value>) -> 
         content[media_type] =
             json!({"schema": {"type": if media_type.ends_with("json") { "object" } else { "string" }}});
     }
-    if !endpoint.media_types.is_empty() && endpoint.media_types.iter().all(|one| one.starts_with("image/")) {
-        // Client generators know no image types.
+    if !endpoint.media_types.is_empty()
+        && endpoint.media_types.iter().all(|one| one.starts_with("image/") || one.ends_with("/pdf"))
+    {
+        // Client generators know none of these types.
         content = json!({"*/*": {"schema": binary()}, BINARY: {"schema": binary()}});
     }
     if let Some(schema) = success.json {

@@ -1,5 +1,6 @@
 //! The traits through which this crate reaches the rest of the node. The `plenary` crate implements them.
 
+pub mod converter;
 pub mod encoders;
 pub mod ldap;
 pub(crate) mod mapping;

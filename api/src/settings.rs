@@ -14,6 +14,7 @@ pub use crate::auth::turn::{BuiltInTurn, Turn};
 use crate::auth::{Issuer, Keyring, Provider, SamlProvider, TokenKeys};
 pub use crate::client_address::parse_proxy;
 pub use crate::limits::rate::Limits;
+use crate::ports::converter::Converter;
 use crate::ports::ldap::Ldap;
 use crate::ports::web::WebClient;
 use crate::transfers::Transfers;
@@ -105,6 +106,8 @@ pub struct Settings {
     pub receivers: ReceiverRules,
     /// Sends requests to learning platforms, at the addresses that `receivers` allows.
     pub platform_client: Option<Arc<dyn WebClient>>,
+    /// Converts office documents for slides.
+    pub converter: Option<Arc<dyn Converter>>,
     /// The keys that encrypt personal data in the audit trail. They must be the same on all nodes of the cluster.
     pub keyring: Arc<Keyring>,
 }
@@ -155,6 +158,7 @@ impl Settings {
             tenant_streams: 20,
             receivers: ReceiverRules::default(),
             platform_client: None,
+            converter: None,
             keyring,
         }
     }

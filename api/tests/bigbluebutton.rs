@@ -7,6 +7,7 @@ mod clients;
 mod documents;
 mod keys;
 mod meetings;
+mod parameters;
 pub(crate) mod platform;
 mod recordings;
 mod settings;

@@ -3,12 +3,14 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 pub(crate) mod platform;
+mod registration;
 mod rooms;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use axum::http::StatusCode;
+use axum::body::Body;
+use axum::http::{Request, StatusCode};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use futures_util::future::join_all;
@@ -16,6 +18,7 @@ use plenary_api::settings::Limits;
 use plenary_directory::clock::Clock;
 use plenary_directory::model::Timestamp;
 use serde_json::{Value, json};
+use tower::ServiceExt;
 
 use crate::support::{Answer, World};
 use platform::{INSTRUCTOR, LEARNER, MockPlatform, Tab, claims, lti, merged, text};
@@ -113,7 +116,7 @@ async fn a_login_leads_to_the_registered_url_with_its_hints_unchanged() {
 }
 
 #[tokio::test]
-async fn forms_are_passed_on_as_text_and_only_the_login_page_can_be_framed() {
+async fn forms_are_passed_on_as_text_and_only_the_pages_of_a_launch_can_be_framed() {
     let Campus { world, .. } = Campus::new().await;
     let post = async |path, form: &str| world.ask_as("POST", path, None, FORM, form.to_owned()).await;
     let login = post("/lti/login", "iss=a&login_hint=b%0A%23&other=c").await;
@@ -125,7 +128,9 @@ async fn forms_are_passed_on_as_text_and_only_the_login_page_can_be_framed() {
         "{page}"
     );
     assert_eq!(post("/lti/launch", "lti_version=LTI-1p0").await.headers["location"], "/video/lti/login");
-    for (path, ancestors) in [("/lti/login?iss=a", "*"), ("/lti/launch?error=a", "'none'"), ("/lti", "'none'")] {
+    for (path, ancestors) in
+        [("/lti/login?iss=a", "*"), ("/lti/launch?error=a", "*"), ("/lti", "*"), ("/admin", "'none'")]
+    {
         let Answer { headers, .. } = world.ask("GET", path, None, None).await;
         assert!(
             headers["content-security-policy"].to_str().unwrap().ends_with(&format!("frame-ancestors {ancestors}"))
@@ -173,7 +178,8 @@ async fn foreign_and_incomplete_launches_are_refused() {
         (json!({"aud": ["plenary", "other"]}), "`azp` in the token is missing"),
         (json!({"azp": "other"}), "`azp`"),
         (json!({lti("deployment_id"): "3"}), "`deployment_id` in the token is `3`"),
-        (json!({lti("message_type"): "LtiDeepLinkingRequest"}), "instead of `LtiResourceLinkRequest`"),
+        (json!({lti("message_type"): "LtiSubmissionReviewRequest"}), "turn off the tool's other placements"),
+        (json!({lti("message_type"): "LtiDeepLinkingRequest"}), "`deep_link_return_url` in the token is missing"),
         (json!({lti("version"): "1.1"}), "`version`"),
         (json!({lti("resource_link"): {}}), "`resource_link.id`"),
         (json!({"sub": null}), "`sub`"),
@@ -196,6 +202,27 @@ async fn unsigned_and_changed_launches_are_refused() {
         assert_refused(&tab.finish(&campus.world, &parts.join(".")).await, 400, "not signed");
     }
     assert_eq!(campus.lms.behaviour.lock().fetches, 1, "bad tokens don't flood the platform");
+}
+
+#[tokio::test]
+async fn each_rsa_algorithm_works_and_another_is_named() {
+    let campus = Campus::new().await;
+    for (algorithm, status, words) in
+        [("RS384", 200, "token"), ("RS512", 200, "token"), ("ES256", 400, "signed with ES256")]
+    {
+        campus.lms.behaviour.lock().algorithm = Some(algorithm);
+        assert_refused(&campus.lms.launch(&campus.world, &ada()).await, status, words);
+    }
+}
+
+#[tokio::test]
+async fn only_a_frame_of_this_site_hands_a_launch_to_a_window() {
+    let Campus { world, .. } = Campus::new().await;
+    for (site, status) in [("same-origin", 200), ("cross-site", 403)] {
+        let request = Request::post("/lti/window").header("sec-fetch-site", site).header("content-type", FORM);
+        let response = world.router.clone().oneshot(request.body(Body::from("token=a.b.c")).unwrap()).await.unwrap();
+        assert_eq!(response.status(), status);
+    }
 }
 
 #[tokio::test]
@@ -227,7 +254,8 @@ async fn keys_rotate_and_outlast_an_outage() {
         (5, 1, 0, false, 400, "a withdrawn key"),
     ] {
         campus.pass_minutes(minutes);
-        *campus.lms.behaviour.lock() = platform::Behaviour { signing_key, published_key, is_down, fetches: 0 };
+        *campus.lms.behaviour.lock() =
+            platform::Behaviour { signing_key, published_key, is_down, ..Default::default() };
         assert_eq!(campus.lms.launch(&campus.world, &ada()).await.status, status, "{what}");
     }
 }

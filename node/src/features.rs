@@ -11,6 +11,7 @@ pub(crate) mod mail;
 pub(crate) mod meetings;
 pub(crate) mod model_server;
 pub(crate) mod model_status;
+pub(crate) mod office;
 pub(crate) mod participants;
 pub(crate) mod platforms;
 pub(crate) mod privacy;

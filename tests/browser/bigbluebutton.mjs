@@ -149,7 +149,7 @@ async function showSlides({ platform, look }, teacher, student) {
   await reload(teacher, HOST);
   await says(student, 'platform-welcome', `Welcome to ${TITLE}!`);
   await look(student, 'platform-welcome');
-  for (const [notice, words] of [['platform-unsupported', 'webcamsOnlyForModerator'], ['platform-failed', 'Missing.pdf']]) {
+  for (const [notice, words] of [['platform-unsupported', "attendees' cameras only to hosts"], ['platform-failed', 'Missing.pdf']]) {
     await says(teacher, notice, words);
     await look(teacher, notice);
     await click(teacher, 'dismiss-platform');

@@ -48,13 +48,23 @@ test('an instructor and a learner meet through a link in their course, and find 
   const [course, ben] = await Promise.all([newPage(shared.browser, { reducedMotion: 'reduce' }), newPage(firefox)]);
 
   await course.goto(`${platform}/course?tess`);
-  const [tess] = await Promise.all([course.context().waitForEvent('page'), course.frameLocator('iframe').getByTestId('lti-window').click()]);
-  tess.on('pageerror', (error) => course.faults.push(String(error)));
-  await says(tess, 'lti-failure', `not registered (issuer ${platform}, client id plenary, deployment id 1)`);
-  assert.deepEqual(await inspect(tess, 'lti-refused'), []);
+  const frame = course.frameLocator('iframe');
+  await frame.getByText(`not registered (issuer ${platform}, client id plenary, deployment id 1)`).waitFor();
+  await course.goto(`${platform}/open?tess`);
+  await says(course, 'lti-failure', 'not registered');
+  assert.deepEqual(await inspect(course, 'lti-refused'), []);
   await register(shared, platform);
-  await tess.reload();
-  await says(tess, 'lti-join', 'Start meeting');
+  await course.goto(`${platform}/course?tess`);
+  const openWindow = async () => {
+    const [page] = await Promise.all([course.context().waitForEvent('page'), frame.getByTestId('lti-window').click()]);
+    page.on('pageerror', (error) => course.faults.push(String(error)));
+    await says(page, 'lti-join', 'Start meeting');
+    return page;
+  };
+  await (await openWindow()).close();
+  // The platform's own request would work only once.
+  await course.route(`${platform}/**`, (route) => route.abort());
+  const tess = await openWindow();
 
   // Puppeteer's `goto` fails if the page moves on while it loads.
   await ben.evaluate((url) => void setTimeout(() => location.assign(url)), `${platform}/open?ben`);

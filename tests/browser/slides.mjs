@@ -43,7 +43,7 @@ async function prepare(site) {
   await schedule(site, 'lecture', () => byId(host, 'schedule-waiting-room').selectOption('off'));
   await host.evaluate(watchPolicy);
   const refusals = [
-    [fileWith('Talk.pptx', 'PK'), 'Only PDF files'],
+    [fileWith('Talk.pptx', 'PK'), "type of file can't be presented"],
     [pdfFile(1, { locked: true }), 'needs a password'],
     [fileWith('Cut.pdf', '%PDF-1.4\n1 0 obj'), "can't be read"],
     [pdfFile(201), 'has 201 pages, and the limit is 200'],

@@ -419,6 +419,11 @@ export class Meeting extends Emitter<MeetingEvents> {
     return this.#api.download(this.id, path);
   }
 
+  /** Posts a file to a path relative to the meeting, whose response is a file too. Throws an `ApiError`. */
+  exchange(path: string, file: Blob): Promise<Response> {
+    return this.#api.exchange(this.id, path, file);
+  }
+
   /** Statistics of the connection and of all sent and received tracks. Rates cover the time since the last call. */
   async statistics(): Promise<Statistics> {
     const { session } = this.#connection;

@@ -5,7 +5,7 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use plenary_directory::model::{ApiKey, KeyId, Meeting, Timestamp};
+use plenary_directory::model::{ApiKey, KeyId, Meeting, Platform, Timestamp};
 use plenary_directory::state::State;
 
 use super::credential::Credential;
@@ -32,8 +32,12 @@ pub(crate) fn parse(text: &str) -> Option<(KeyId, &str)> {
 
 /// Checks the secret of an API key and returns the user that the key acts as.
 pub(crate) fn verify(key: &ApiKey, secret: &str) -> Result<User, TokenError> {
-    verify_slices_are_equal(&hash(secret), &key.digest).map_err(|_| TokenError::Invalid)?;
-    Ok(key.into())
+    // The secret of a platform's key only registers the platform.
+    (key.platform.is_none() && has_secret(key, secret)).then(|| key.into()).ok_or(TokenError::Invalid)
+}
+
+pub(crate) fn has_secret(key: &ApiKey, secret: &str) -> bool {
+    verify_slices_are_equal(&hash(secret), &key.digest).is_ok()
 }
 
 /// Whether a key still works, for what was obtained with it.
@@ -44,6 +48,12 @@ pub(super) fn is_usable(state: &State, key: KeyId, now: Timestamp) -> bool {
 /// Whether the application that has created a meeting still has a key that works.
 pub(super) fn has_usable_key(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
     state.keys_of(&meeting.tenant, &meeting.creator).any(|key| is_usable(state, key.id, now))
+}
+
+/// Whether that application has a working key whose links to recordings don't expire.
+pub(super) fn has_lasting_links(state: &State, meeting: &Meeting, now: Timestamp) -> bool {
+    let mut keys = state.keys_of(&meeting.tenant, &meeting.creator);
+    keys.any(|key| key.platform.as_ref().is_some_and(Platform::has_lasting_links) && is_usable(state, key.id, now))
 }
 
 pub(super) fn hash(secret: &str) -> [u8; 32] {

@@ -34,7 +34,7 @@ pub(crate) struct Instructor {
 impl PlaybackLink {
     pub(crate) fn watcher(&self) -> Watcher {
         let holder = self.holder.as_ref().and_then(|one| Some((one.subject?, one.revision)));
-        Watcher::Platform { recording: self.recording, is_host: self.is_host, holder }
+        Watcher::Platform { recording: self.recording, is_host: self.is_host, holder, is_permanent: self.exp.is_none() }
     }
 }
 

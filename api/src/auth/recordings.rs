@@ -1,7 +1,7 @@
 //! Access rules for recordings.
 
 use plenary_directory::model::{
-    MeetingId, Participant, ParticipantId, Recording, RecordingAccess, RecordingId, RecordingStatus,
+    MeetingId, Participant, ParticipantId, Recording, RecordingAccess, RecordingId, RecordingStatus, Right,
 };
 use plenary_directory::state::State;
 use serde::{Deserialize, Serialize};
@@ -25,7 +25,14 @@ pub(crate) enum Watcher {
     /// [`plenary_directory::model::RecordingShare::revision`].
     Shared(u64),
     /// A caller with a learning platform's [link](super::playback_link) to one recording.
-    Platform { recording: RecordingId, is_host: bool, holder: Option<Subject> },
+    Platform {
+        recording: RecordingId,
+        is_host: bool,
+        holder: Option<Subject>,
+        /// The link never expires.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        is_permanent: bool,
+    },
     /// An administrator of the tenant.
     Administrator {
         /// [`plenary_directory::model::Account::password_revision`] if they have an account on this cluster. It is
@@ -69,10 +76,13 @@ impl Watcher {
         // A hold postpones erasures. People who asked for one must not be shown to others in the meantime.
         let awaits_erasure = recording.is_held && state.erasures(recording).next().is_some();
         match self {
-            Self::Platform { recording: id, is_host, .. } => {
+            Self::Platform { recording: id, is_host, is_permanent, .. } => {
                 let meeting = state.meeting(recording.meeting).filter(|_| id == recording.id && !awaits_erasure)?;
                 // The link can be forwarded, and a host has released each person's tracks only to those who attended.
-                let published = state.attendee_access(recording, meeting).min(RecordingAccess::Download);
+                let is_public = || state.has_right(&meeting.tenant, Some(&meeting.creator), Right::SharePublicly);
+                // Such a link lasts only because an administrator has allowed that for playing.
+                let most = if is_permanent && !is_public() { RecordingAccess::Play } else { RecordingAccess::Download };
+                let published = state.attendee_access(recording, meeting).min(most);
                 let access = if is_host { RecordingAccess::Tracks } else { published };
                 Some(access).filter(|access| *access != RecordingAccess::Hosts)
             }

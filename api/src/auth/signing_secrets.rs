@@ -53,8 +53,8 @@ impl SigningSecrets {
         }
     }
 
-    pub(crate) fn protect_platform(&self, key: KeyId, secret: &str, doubts_user_ids: bool) -> Platform {
-        Platform::BigBlueButton { sealed_secret: self.seal(&platform_label(key), secret.as_bytes()), doubts_user_ids }
+    pub(crate) fn protect_platform(&self, key: KeyId, secret: &str) -> Vec<u8> {
+        self.seal(&platform_label(key), secret.as_bytes())
     }
 
     /// The shared secret of a key for BigBlueButton's API. `None` for other keys.

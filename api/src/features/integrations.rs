@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use plenary_directory::directory::Written;
 use plenary_directory::model::{
-    ApiKey, LinkGrant, MeetingId, NameSource, Participant, ParticipantId, Recording, Right, Role, Timestamp, UserId,
-    UserKind,
+    ApiKey, LinkGrant, MeetingId, NameSource, Participant, ParticipantId, Platform, Recording, Right, Role, Timestamp,
+    UserId, UserKind,
 };
-use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection};
+use plenary_directory::state::{AccountRejection, Applied, Command, IntegrationCommand, Rejection, State};
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;
@@ -84,7 +84,7 @@ pub(crate) struct JoinLink {
 /// The kinds of links to a recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Playback<'a> {
-    /// For a platform that stores the link. It is temporary if the policy forbids public links.
+    /// For a platform that stores the link. It is temporary unless [`Integration::allows_permanent_links`].
     Permanent,
     Temporary,
     /// Temporary, and also plays a recording that is not published, while this user has access.
@@ -193,11 +193,16 @@ impl Integration {
         Ok(user.id)
     }
 
+    /// Whether the application's links to recordings can be permanent.
+    pub(crate) fn allows_permanent_links(&self, state: &State) -> bool {
+        self.key.platform.as_ref().is_some_and(Platform::has_lasting_links)
+            || state.has_right(&self.key.tenant, Some(&self.key.user), Right::SharePublicly)
+    }
+
     /// The player's page for a recording of one of the application's meetings.
     pub(crate) fn playback_url(&self, app: &App, site: &Site, recording: &Recording, kind: Playback<'_>) -> String {
-        let (state, ApiKey { id: key, tenant, user: application, .. }) = (app.directory().read_local(), &self.key);
-        let is_permanent =
-            kind == Playback::Permanent && state.has_right(tenant, Some(application), Right::SharePublicly);
+        let (state, ApiKey { id: key, tenant, .. }) = (app.directory().read_local(), &self.key);
+        let is_permanent = kind == Playback::Permanent && self.allows_permanent_links(&state);
         let exp = (!is_permanent).then(|| expiry(app.services.clock.now(), SESSION_LIFETIME));
         let holder = match kind {
             Playback::ForHost(user) => {
@@ -215,7 +220,7 @@ impl Integration {
 /// A link to one `route` below a recording, such as its thumbnail, that works while the platform's users may play it.
 /// Unlike the player's link, it can be in a page's markup and in logs.
 pub(crate) fn preview_url(app: &App, site: &Site, &Recording { meeting, id, .. }: &Recording, route: &str) -> String {
-    let watcher = Watcher::Platform { recording: id, is_host: false, holder: None };
+    let watcher = Watcher::Platform { recording: id, is_host: false, holder: None, is_permanent: false };
     let link = RecordingLink { meeting, recording: id, file: route.to_owned(), watcher };
     let key = app.tokens.issue_recording_link_for(&link, app.services.clock.now(), SESSION_LIFETIME);
     site.link(

@@ -79,8 +79,8 @@ pub(crate) fn routes() -> Router<App> {
         .route("/admin/{section}", get(client))
         .route("/login", get(client))
         .route("/reset", get(client))
-        .route("/lti", get(client))
-        .route("/lti/login", get(lti_login))
+        .route("/lti", get(lti))
+        .route("/lti/login", get(lti))
         .route("/webhooks", get(client))
         .route("/invite/", get(client))
         // Links created by version 0.1 have the secret in the path.
@@ -120,9 +120,15 @@ async fn call(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) ->
     framing::allow(client(app, address, uri, headers).await?, &ancestors.join(" "))
 }
 
-/// Any platform may frame the first page of an LTI launch, because in a frame it only offers a new window.
-async fn lti_login(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
-    framing::allow(client(app, address, uri, headers).await?, "*")
+/// Any platform may frame the pages of an LTI launch, because in a frame they only offer a new window or choose a link.
+/// The launch is posted to the window, and the choice to the platform.
+async fn lti(app: App, address: ClientAddress, uri: Uri, headers: HeaderMap) -> Result<Response, Problem> {
+    let mut page = framing::allow(client(app, address, uri, headers).await?, "*")?;
+    if let Some(policy) = page.headers_mut().get_mut(CONTENT_SECURITY_POLICY) {
+        let changed = policy.to_str().unwrap_or_default().replacen("form-action 'none'", "form-action *", 1);
+        *policy = changed.parse().map_err(|_| Problem::internal())?;
+    }
+    Ok(page)
 }
 
 /// A content security policy that lets the web client connect to all nodes, since a call can fail over to any of them.

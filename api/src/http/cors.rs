@@ -4,13 +4,16 @@ use std::net::Ipv4Addr;
 
 use axum::http::header::{AUTHORIZATION, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH, RETRY_AFTER};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method};
+use axum::http::{HeaderName, HeaderValue, Method};
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
 use super::origin::{self, node_origins};
 use super::{envelope, framing, revision};
 use crate::app::App;
 use crate::client_address::ClientAddress;
+
+/// The fonts that the conversion of a document has replaced.
+pub(crate) const REPLACED_FONTS: HeaderName = HeaderName::from_static("plenary-replaced-fonts");
 
 /// Allows requests from the configured origins, the site and all nodes. Nodes are included because a page must reach
 /// another node if its own fails. Cookies are not allowed: requests need an `Authorization` header.
@@ -45,5 +48,6 @@ pub(crate) fn cors(app: &App) -> CorsLayer {
             envelope::REQUEST_ID,
             envelope::RATE_LIMIT,
             envelope::RATE_LIMIT_POLICY,
+            REPLACED_FONTS,
         ])
 }

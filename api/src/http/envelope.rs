@@ -342,7 +342,9 @@ pub(crate) fn method_not_allowed(request: &Request) -> Problem {
 
 /// Whether the body of a request is a file or a slide.
 fn is_upload(request: &Request) -> bool {
-    let is_for_files = |path: &str| path.ends_with("/files") && path.contains("/api/meeting/");
+    let is_for_files = |path: &str| {
+        (path.ends_with("/files") || path.ends_with("/slide-conversion")) && path.contains("/api/meeting/")
+    };
     let is_for_slide = |path: &str| path.rsplit('/').skip(1).step_by(2).take(2).eq(["slides", "whiteboards"]);
     request.method() == Method::POST && is_for_files(request.uri().path())
         || request.method() == Method::PUT && is_for_slide(request.uri().path())

@@ -50,7 +50,7 @@ pub(crate) async fn allows(
 }
 
 /// Lets these sources frame a page. That includes the page of an outage, which reloads until the outage is over.
-pub(super) fn allow(mut page: Response, sources: &str) -> Result<Response, Problem> {
+pub(crate) fn allow(mut page: Response, sources: &str) -> Result<Response, Problem> {
     if let Some(policy) = page.headers_mut().get_mut(CONTENT_SECURITY_POLICY).filter(|_| !sources.is_empty()) {
         let allowed = format!("frame-ancestors {sources}");
         let changed = policy.to_str().unwrap_or_default().replacen("frame-ancestors 'none'", &allowed, 1);

@@ -13,6 +13,7 @@ mod join;
 mod meetings;
 mod recordings;
 mod unknown_secrets;
+mod welcome;
 mod xml;
 
 use axum::Json;
@@ -34,6 +35,9 @@ use unknown_secrets::UnknownSecrets;
 use xml::Xml;
 
 const TEXT_TRACKS: &str = "getRecordingTextTracks";
+
+/// Clients parse the answers to these calls as JSON, even if the call is not supported.
+const IN_JSON: [&str; 3] = [TEXT_TRACKS, "putRecordingTextTrack", "getJoinUrl"];
 
 #[expect(clippy::disallowed_methods, reason = "every call but the version needs the checksum of a shared secret")]
 pub(crate) fn routes() -> Router<App> {
@@ -58,7 +62,7 @@ async fn serve(
     match Box::pin(answer(app, site, address, &name, &unknown, request)).await {
         Ok(response) => response,
         Err(failure) if is_browser => failure.page(),
-        Err(failure) if name == TEXT_TRACKS => failure.json(),
+        Err(failure) if IN_JSON.contains(&&*name) => failure.json(),
         Err(failure) => failure.into_response(),
     }
 }

@@ -1,4 +1,5 @@
-//! LTI 1.3: the resource link launch, which leads from a course to the page of a room (`api/adr/0033-lti.md`).
+//! LTI 1.3: the launch that leads from a course to the page of a room, deep linking, and dynamic registration
+//! (`api/adr/0033-lti.md`).
 //!
 //! ```text
 //! platform ─► /lti/login ─► platform ─► /lti/launch ─► /lti ─► a join link
@@ -8,10 +9,13 @@
 //! The upper row has the pages, and the lower one their requests. Only the web client makes these, so they are not part
 //! of the REST API.
 
+mod dynamic_registration;
 mod launch;
+mod own_key;
 mod registration;
 mod relay;
 mod room;
+mod selection;
 
 use axum::extract::DefaultBodyLimit;
 use axum::routing::{get, post};
@@ -22,6 +26,7 @@ use crate::auth::lti::PlatformKeys;
 
 const LOGIN_PATH: &str = "/lti/login";
 const LAUNCH_PATH: &str = "/lti/launch";
+const KEYS_PATH: &str = "/lti/keys";
 const ROOM_PAGE: &str = "/lti";
 
 /// The limit for requests, in bytes. A launch has a few thousand.
@@ -33,6 +38,10 @@ pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route(LOGIN_PATH, post(relay::login))
         .route(LAUNCH_PATH, get(relay::launch).post(relay::launch))
+        .route(KEYS_PATH, get(own_key::key_set))
+        .route("/lti/register", get(dynamic_registration::register))
+        .route("/lti/window", post(relay::window))
+        .route("/lti/select", post(selection::respond))
         .route("/lti/start", post(launch::start))
         .route("/lti/finish", post(launch::finish))
         .route("/lti/room", get(room::read))

@@ -1,6 +1,8 @@
 //! The requests that a platform gets after a meeting.
 
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
+use plenary_directory::directory::Directory;
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use super::platform::{Platform, STUDENT, TEACHER};
@@ -137,4 +139,25 @@ async fn analytics_omit_anonymous_votes_erased_people_and_what_the_policy_hides(
     lms.wait(1).await;
     lms.delivered().await;
     assert_eq!(attendees(&lms), without_scores);
+}
+
+#[tokio::test]
+async fn analytics_count_hands_and_emojis_apart_and_other_meetings_store_neither() {
+    let lms = Platform::new().await;
+    for (query, counts) in [("", [0, 0]), (ANALYTICS, [1, 5])] {
+        let meeting = lms.create(query).await.parse().unwrap();
+        let student = lms.enter(STUDENT).await;
+        let people = vec![student.id.parse().unwrap()];
+        for _ in 0..7 {
+            let react = Command::React { meeting, room: None, reactions: Vec::new(), people: people.clone() };
+            lms.world().directory.propose(None, react).await.unwrap();
+        }
+        lms.rest(&student, "PUT", &format!("participants/{}/hand", student.id), json!({})).await;
+        let activity = lms.participant(&student).activity;
+        assert_eq!([activity.hands, activity.reactions], counts);
+        lms.end().await;
+    }
+    lms.delivered().await;
+    let engagement = &attendees(&lms)[0]["engagement"];
+    assert_eq!([&engagement["raisehand"], &engagement["emojis"]], [1, 5]);
 }

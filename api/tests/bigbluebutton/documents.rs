@@ -62,6 +62,7 @@ async fn hosts_learn_why_a_document_has_failed() {
         (LINKED.to_owned(), "webhooks.private_networks"),
         (LINKED.to_owned(), "404"),
         (embedded("PK"), "not a PDF"),
+        (embedded("PK\x03\x04"), "can't convert office documents"),
         (embedded(&PDF.repeat(2)), "20 bytes"),
         (embedded(PDF), "10 bytes"),
     ];
@@ -84,7 +85,7 @@ async fn a_download_that_no_node_finishes_is_shown_as_failed() {
     let lms = Platform::new().await;
     let (meeting, teacher) = (lms.create("").await.parse().unwrap(), lms.enter(TEACHER).await);
     let documents = vec![(FileId::from_uuid(uuid::Uuid::now_v7()), "lost.pdf".to_owned())];
-    let command = Command::Platform(PlatformCommand::AddDocuments { meeting, documents });
+    let command = Command::Platform(PlatformCommand::AddDocuments { meeting, documents, downloadable: Vec::new() });
     lms.world().directory.propose(None, command).await.unwrap();
     for status in ["loading", "failed"] {
         lms.wait(2).await;
@@ -106,9 +107,37 @@ async fn a_silent_platform_does_not_hold_up_the_downloads_of_another() {
 async fn a_body_has_few_and_short_tags() {
     let lms = Platform::new().await;
     let long = format!("<document url='https://lms.example/{}'/>", "a".repeat(20_000));
+    lms.create("").await;
     for body in ["<a>".repeat(100_000), "<a/>".repeat(1_000), long] {
-        assert!(lms.post("create", "meetingID=maths", &modules(&body)).await.at("message").contains("1000 elements"));
+        let answer = lms.post("insertDocument", "meetingID=maths", &modules(&body)).await;
+        assert!(answer.at("message").contains("1000 elements"));
     }
+}
+
+#[tokio::test]
+async fn slides_never_stop_a_class_and_are_there_when_create_answers() {
+    let lms = Platform::new().await;
+    for (rest, ready, cause) in [
+        (LINKED.repeat(19), 20, None),
+        (LINKED.repeat(30), 19, Some("the last 12 are left out")),
+        ("<document>?</document>".to_owned(), 1, Some("content in Base64")),
+        ("<a>".repeat(2_000), 1, Some("1000 elements")),
+        (format!("<document>{}</document>", "A".repeat(43_000_000)), 1, Some("larger than 42 MB")),
+    ] {
+        let answer = lms.post("create", "meetingID=maths", &modules(&[LINKED, &rest].concat())).await;
+        assert_eq!((answer.at("returncode"), lms.state().objects().count()), ("SUCCESS", ready));
+        let shown = lms.documents(&lms.enter(TEACHER).await).await;
+        assert_eq!(shown.as_array().unwrap().len(), ready + usize::from(cause.is_some()));
+        assert!(cause.is_none_or(|cause| text(&shown[ready]["error"]).contains(cause)), "{shown}");
+        lms.end().await;
+    }
+}
+
+#[tokio::test]
+async fn a_picture_is_kept_for_a_slide() {
+    let lms = Platform::new().await;
+    lms.post("create", "meetingID=maths", &modules(&embedded("GIF89a"))).await;
+    assert_eq!(lms.documents(&lms.enter(TEACHER).await).await[0]["status"], "ready");
 }
 
 #[tokio::test]

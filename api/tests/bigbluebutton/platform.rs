@@ -125,8 +125,11 @@ impl Platform {
 
     /// Returns the previous key.
     pub(super) async fn use_new_key(&mut self, tenant: &str, application: &str) -> Value {
+        self.use_key(tenant, json!({"name": "Courses", "application": application, "platform": "bigbluebutton"})).await
+    }
+
+    pub(super) async fn use_key(&mut self, tenant: &str, body: Value) -> Value {
         let admin = self.world().token_with("root", tenant, Some("admin"));
-        let body = json!({"name": "Courses", "application": application, "platform": "bigbluebutton"});
         let key = succeed(self.world(), "POST", "keys", Some(&admin), body).await;
         std::mem::replace(&mut self.key, key)
     }
@@ -188,7 +191,8 @@ impl Platform {
         let answer = self.get(url).await;
         assert_eq!(answer.status, 302, "{}", answer.text);
         let link = answer.headers["location"].to_str().unwrap().split_once("/m/").unwrap().1;
-        let (meeting, token) = link.split_once("#link=").unwrap();
+        let (page, token) = link.split_once("#link=").unwrap();
+        let meeting = page.split('?').next().unwrap();
         let path = format!("meeting/{meeting}/link-session");
         let session = succeed(self.world(), "POST", &path, Some(token), Value::Null).await;
         let person = Person {

@@ -61,6 +61,11 @@ async fn an_archived_recording_is_unpublished_renamed_protected_and_deleted() {
     let updated = change("updateRecordings", "meta_name=New&meta_tags=&protect=true").await;
     assert_eq!([updated.recorded("metadata/name"), updated.recorded("protected")], ["New", "true"]);
     assert!(updated.all("recordings/recording/metadata/tags").is_empty());
+    let recording = lms.state().all_recordings().next().unwrap().clone();
+    assert_eq!(recording.title(), Some("New"));
+    as_admin(lms.world(), "PATCH", &format!("meeting/{id}/recordings/{}", recording.id), json!({"title": "Own"})).await;
+    change("updateRecordings", "meta_name=New").await;
+    assert_eq!(lms.state().all_recordings().next().unwrap().title(), Some("Own"));
     let temporary = updated.recorded("playback/format/url");
     assert_eq!([lms.plays(url).await, lms.plays(temporary).await], [false, true]);
     lms.wait(13 * 60).await;
@@ -190,4 +195,39 @@ async fn the_longest_of_several_recordings_is_listed_and_all_are_unpublished_and
     assert_eq!(state.all_recordings().filter(|one| state.is_withheld(one, &lms.meeting(&id))).count(), 3);
     lms.call("deleteRecordings", &format!("recordID={id}")).await;
     assert_eq!(lms.state().all_recordings().count(), 0);
+}
+
+#[tokio::test]
+async fn a_lasting_link_only_plays_and_ends_with_the_publication_or_the_permission() {
+    let mut lms = Platform::new().await;
+    lms.choose_policy("school").await;
+    let id = lms.record_class("").await;
+    let lasting =
+        json!({"name": "Courses", "application": "moodle", "platform": "bigbluebutton", "lasting_links": true});
+    let publish =
+        async |lms: &Platform, on| drop(lms.call("publishRecordings", &format!("recordID={id}&publish={on}")).await);
+    publish(&lms, true).await;
+    let temporary = lms.call("getRecordings", "").await.recorded("playback/format/url").to_owned();
+    lms.use_key("campus_123", lasting).await;
+    let listed = lms.call("getRecordings", "").await;
+    let url = listed.recorded("playback/format/url");
+    assert_eq!((listed.recorded("protected"), &lms.key["lasting_links"]), ("false", &json!(true)));
+    lms.call("updateRecordings", &format!("recordID={id}&protect=false")).await;
+
+    let (path, token) = url.split_once("/m/").unwrap().1.split_once("#share=").unwrap();
+    as_admin(lms.world(), "PUT", &format!("meeting/{path}/access"), json!({"access": "download"})).await;
+    let access = async |token| {
+        succeed(lms.world(), "GET", &format!("meeting/{path}"), Some(token), Value::Null).await["access"].take()
+    };
+    assert_eq!([access(token).await, access(temporary.split_once("#share=").unwrap().1).await], ["play", "download"]);
+
+    lms.wait(48 * 60).await;
+    assert_eq!([lms.plays(url).await, lms.plays(&temporary).await], [true, false]);
+    for is_published in [false, true] {
+        publish(&lms, is_published).await;
+        assert_eq!(lms.plays(url).await, is_published);
+    }
+    // The application still has its first secret.
+    as_admin(lms.world(), "DELETE", &format!("keys/{}", lms.key["id"].as_str().unwrap()), Value::Null).await;
+    assert!(!lms.plays(url).await);
 }

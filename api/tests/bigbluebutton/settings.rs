@@ -84,8 +84,11 @@ async fn only_hosts_see_their_message_and_the_parameters_that_are_not_in_force()
     let shown = async |who| lms.rest(&lms.enter(who).await, "GET", "platform", Value::Null).await;
     let for_host = shown(TEACHER).await;
     assert_eq!(for_host["unsupported"], json!(["webcamsOnlyForModerator", "disabledFeatures=polls"]));
-    assert_eq!(for_host["welcome"], "In Maths:\n1 < 2 & Q&A\n\nCode 123");
-    assert_eq!(shown(STUDENT).await, json!({"welcome": "In Maths:\n1 < 2 & Q&A", "unsupported": [], "documents": []}));
+    assert_eq!(for_host["welcome"], "In **Maths**:\n1 < 2 & Q&A\n\nCode 123");
+    assert_eq!(
+        shown(STUDENT).await,
+        json!({"welcome": "In **Maths**:\n1 < 2 & Q&A", "unsupported": [], "documents": []})
+    );
 }
 
 #[tokio::test]
@@ -120,6 +123,42 @@ async fn the_guest_policy_spares_only_moderators_and_declared_members() {
             assert_eq!(record.is_unverified(), role == "VIEWER&guest=true");
         }
         lms.end().await;
+    }
+}
+
+#[tokio::test]
+async fn with_always_accept_auth_only_guests_wait() {
+    let lms = Platform::new().await;
+    lms.create("guestPolicy=ALWAYS_ACCEPT_AUTH").await;
+    assert_eq!(lms.participant(&lms.arrive(STUDENT).await).status, ParticipantStatus::Joining);
+    let guest = lms.arrive("fullName=Kim&role=VIEWER&userID=9&guest=true").await;
+    assert_eq!(lms.participant(&guest).status, ParticipantStatus::Waiting);
+}
+
+#[tokio::test]
+async fn a_room_can_stay_empty_for_longer_before_and_after_its_use() {
+    let lms = Platform::new().await;
+    for (is_used, minutes) in [(false, 60), (true, 20)] {
+        let id = lms.create("meetingExpireIfNoUserJoinedInMinutes=60&meetingExpireWhenLastUserLeftInMinutes=20").await;
+        if is_used {
+            lms.rest(&lms.enter(TEACHER).await, "POST", "leave", json!({})).await;
+        }
+        for (passed, has_ended) in [(minutes - 1, false), (1, true)] {
+            lms.wait(passed).await;
+            assert_eq!(lms.meeting(&id).ended_at.is_some(), has_ended, "{minutes}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_page_gets_the_language_of_the_platform() {
+    let lms = Platform::new().await;
+    lms.create("").await;
+    for (sent, query) in [("pt_br", "?language=pt-br#"), ("de_comm_x", "?language=de-comm#"), ("%23a", "")] {
+        let query_of_join =
+            format!("meetingID=maths&{STUDENT}&redirect=false&userdata-bbb_override_default_locale={sent}");
+        let url = lms.call("join", &query_of_join).await.at("url").to_owned();
+        assert!(url.contains(query) && url.contains('?') != query.is_empty(), "{url}");
     }
 }
 

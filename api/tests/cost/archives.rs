@@ -122,8 +122,8 @@ async fn a_class_in_a_platforms_room_takes_little_more() {
     let class = async |group: usize| {
         let (room, meeting) = (format!("{group:040}-2-7[0]"), new_meeting(group, MeetingType::Instant));
         let (id, settings, metadata, documents) = (meeting.id, Arc::default(), BTreeMap::new(), Vec::new());
-        propose(&world, Command::Platform(PlatformCommand::Open { room, meeting, settings, metadata, documents }))
-            .await;
+        let open = PlatformCommand::Open { room, meeting, settings, metadata, documents, downloadable: Vec::new() };
+        propose(&world, Command::Platform(open)).await;
         hold(&world, id, group, 10, 10).await;
     };
     let bytes = bytes_per_class("a platform's room, 10 people, 10 slides", &world, 100, class).await;

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock};
 
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::rsa::KeySize;
-use aws_lc_rs::signature::{KeyPair, RSA_PKCS1_SHA256, RsaKeyPair};
+use aws_lc_rs::signature::{KeyPair, RSA_PKCS1_SHA256, RSA_PKCS1_SHA384, RSA_PKCS1_SHA512, RsaKeyPair};
 use axum::http::{Request, Response};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -37,6 +37,9 @@ pub(super) struct Behaviour {
     pub(super) published_key: usize,
     pub(super) is_down: bool,
     pub(super) fetches: usize,
+    pub(super) algorithm: Option<&'static str>,
+    /// The authorisation and the body of each dynamic registration.
+    pub(super) registered: Vec<(String, Value)>,
 }
 
 /// A browser's tab that has arrived at the platform's authorization URL.
@@ -111,9 +114,15 @@ impl MockPlatform {
             "iss": self.issuer, "aud": tab.query["client_id"], "nonce": tab.query["nonce"], "iat": now, "exp": now + 300,
             lti("version"): "1.3.0", lti("message_type"): "LtiResourceLinkRequest",
         });
-        let parts = [json!({"alg": "RS256", "kid": key.to_string()}), merged(common, claims)];
+        let algorithm = self.behaviour.lock().algorithm.unwrap_or("RS256");
+        let padding = match algorithm {
+            "RS384" => &RSA_PKCS1_SHA384,
+            "RS512" => &RSA_PKCS1_SHA512,
+            _ => &RSA_PKCS1_SHA256,
+        };
+        let parts = [json!({"alg": algorithm, "kid": key.to_string()}), merged(common, claims)];
         let (signed, mut signature) = (parts.map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join("."), [0; 256]);
-        KEYS[key].sign(&RSA_PKCS1_SHA256, &SystemRandom::new(), signed.as_bytes(), &mut signature).unwrap();
+        KEYS[key].sign(padding, &SystemRandom::new(), signed.as_bytes(), &mut signature).unwrap();
         format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
     }
 
@@ -137,15 +146,24 @@ impl MockPlatform {
     }
 }
 
-/// Answers every request with the key set.
+/// Answers every request with one document that is its key set, its configuration and the result of a registration.
 impl WebClient for MockPlatform {
-    fn send(&self, _: Request<Vec<u8>>) -> BoxFuture<'static, io::Result<Response<Vec<u8>>>> {
+    fn send(&self, request: Request<Vec<u8>>) -> BoxFuture<'static, io::Result<Response<Vec<u8>>>> {
         let mut behaviour = self.behaviour.lock();
         behaviour.fetches += 1;
         let modulus = KEYS[behaviour.published_key].public_key().modulus();
         let modulus = URL_SAFE_NO_PAD.encode(modulus.big_endian_without_leading_zero());
         let keys =
             json!({"keys": [{"kty": "RSA", "kid": behaviour.published_key.to_string(), "n": modulus, "e": "AQAB"}]});
+        let issuer = self.issuer;
+        let configuration = json!({
+            "issuer": issuer, "authorization_endpoint": format!("{issuer}/authorize"), "jwks_uri": format!("{issuer}/keys"),
+            "registration_endpoint": format!("{issuer}/register"), "client_id": "plenary",
+        });
+        let keys = merged(keys, &configuration);
+        if let Ok(body) = serde_json::from_slice(request.body()) {
+            behaviour.registered.push((request.headers()["authorization"].to_str().unwrap().to_owned(), body));
+        }
         let response = Response::builder().status(if behaviour.is_down { 502 } else { 200 });
         Box::pin(std::future::ready(Ok(response.body(keys.to_string().into_bytes()).unwrap())))
     }

@@ -74,6 +74,11 @@ impl Campus {
 #[tokio::test]
 async fn only_an_instructor_of_the_course_opens_the_meeting_and_hosts() {
     let campus = Campus::new().await;
+    let mut registration = campus.lms.registration("lms");
+    registration["lti"]["host_roles"] = json!(["instructor"]);
+    campus.register(TENANT, &registration).await;
+    // A replacement keeps the roles.
+    campus.register(TENANT, &campus.lms.registration("lms")).await;
     for role in [
         LEARNER,
         "institution/person#Instructor",
@@ -84,6 +89,7 @@ async fn only_an_instructor_of_the_course_opens_the_meeting_and_hosts() {
     }
     let (instructor, learner) = (campus.page(&ada()).await, campus.page(&ben()).await);
     assert_eq!(campus.room(&learner).await["is_running"], false);
+    assert_eq!(campus.room(&learner).await["roles"], json!([LEARNER]));
     let host = campus.join(&instructor).await;
     assert_eq!(campus.room(&learner).await["is_running"], true);
     let attendee = campus.join(&learner).await.record;
@@ -91,6 +97,22 @@ async fn only_an_instructor_of_the_course_opens_the_meeting_and_hosts() {
     campus.act(&host, "POST", "end", json!({})).await;
     assert_eq!(campus.room(&learner).await["is_running"], false);
     assert_ne!(campus.join(&instructor).await.record.meeting, attendee.meeting);
+}
+
+#[tokio::test]
+async fn links_that_name_a_room_share_it_within_their_course() {
+    let campus = Campus::new().await;
+    let page = async |link: &str, course: &str| {
+        let changes = json!({
+            lti("resource_link"): {"id": link}, lti("context"): {"id": course}, lti("custom"): {"plenary_room": "course"},
+            lti("launch_presentation"): {"return_url": format!("https://lms.example.org/{course}")},
+        });
+        campus.page(&merged(ada(), &changes)).await
+    };
+    campus.join(&page("1", "a").await).await;
+    let [same, other] = [campus.room(&page("2", "a").await).await, campus.room(&page("3", "b").await).await];
+    assert_eq!([&same["is_running"], &other["is_running"]], [true, false]);
+    assert_eq!(other["return_url"], "https://lms.example.org/b");
 }
 
 #[tokio::test]

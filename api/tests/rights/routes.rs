@@ -1,9 +1,14 @@
 //! The results of all HTTP requests.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
+use axum::body::Bytes;
+use futures_util::future::BoxFuture;
+use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use plenary_api::ports::converter::{ConversionError, Converted, Converter};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
 use plenary_directory::model::Timestamp;
@@ -43,8 +48,29 @@ fn pages(folder: &Path) -> Vec<String> {
 fn with_stoppable_clock(stopped_at: Arc<Mutex<Option<Timestamp>>>) -> World {
     let (mut world, system) = (World::new(), Clock::system());
     world.services.clock = Clock::from_fn(move || stopped_at.lock().unwrap().unwrap_or_else(|| system.now()));
+    world.settings.converter = Some(Arc::new(Unchanged));
     world.router = world.server().router();
     world
+}
+
+/// Takes any file, and returns it as it is.
+struct Unchanged;
+
+impl Converter for Unchanged {
+    fn is_available(&self) -> bool {
+        true
+    }
+
+    fn convert(
+        &self,
+        file: BoxStream<'static, io::Result<Bytes>>,
+    ) -> BoxFuture<'_, Result<Converted, ConversionError>> {
+        Box::pin(async move {
+            let parts: Vec<Bytes> = file.try_collect().await?;
+            let size = parts.iter().map(|part| part.len() as u64).sum();
+            Ok(Converted { pdf: stream::iter(parts).map(Ok).boxed(), size, replaced_fonts: Vec::new() })
+        })
+    }
 }
 
 pub(crate) async fn actual() -> Table {

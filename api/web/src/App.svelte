@@ -66,7 +66,7 @@
 {:else if route.page === 'lti-login'}
   <Lazy page={import('./features/lti/LtiLogin.svelte')} props={{}} />
 {:else if route.page === 'lti'}
-  <Lazy page={import('./features/lti/LtiRoom.svelte')} props={{}} />
+  <Lazy page={import('./features/lti/LtiPage.svelte')} props={{}} />
 {:else if route.page === 'account'}
   <Lazy page={import('./pages/account/Account.svelte')} props={{}} />
 {:else if route.page === 'administration'}

@@ -79,7 +79,7 @@ pub use features::accounts::maker_rights::{Demotion, SuspendedKey};
 pub use features::accounts::rejection::AccountRejection;
 pub use features::accounts::{AccountCommand, INVITATIONS_CAP, NewAccount};
 pub use features::agenda::{AgendaCommand, HIDDEN_MEETINGS_MAX};
-pub use features::analytics::engagement::{Attendance, can_contribute, engagement_level};
+pub use features::analytics::engagement::{Attendance, engagement_level};
 use features::analytics::screen_sharing::SharingTime;
 pub use features::attendance::{Absentee, Attendee, HeldOccurrence, Visit};
 use features::attendance::{Return, StoredOccurrence};
@@ -411,6 +411,8 @@ macro_rules! for_each_table {
             230 since 5: ended_sessions: Table<(TenantId, UserId), Arc<crate::state::features::profiles::ended_sessions::EndedSessions>> => kept,
             /// At most one row.
             231 since 5: saml_keys: Table<u32, Arc<crate::state::SamlKey>> => kept,
+            /// See [`State::lti_key`]; at most one row.
+            233 since 6: lti_keys: Table<u32, Vec<u8>> => kept,
             /// See [`State::embedding_origins`]; never empty.
             232 since 5: embedding_origins: Table<TenantId, Vec<String>> => kept,
             /// When each rehearsal began. A row is deleted when its meeting ends.

@@ -1,6 +1,6 @@
 //! Users, built-in accounts for tenants without an identity provider, invitations to create accounts, and API keys.
 
-use super::{InvitationId, KeyId, Platform, TenantId, Timestamp, UserId, words};
+use super::{InvitationId, KeyId, LtiRegistration, Platform, TenantId, Timestamp, UserId, words};
 
 /// A user who signs in with a password.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,6 +60,13 @@ pub struct ApiKey {
     pub created_by: Option<UserId>,
     /// Set for the key of a learning platform.
     pub platform: Option<Platform>,
+}
+
+impl ApiKey {
+    #[must_use]
+    pub const fn lti(&self) -> Option<&LtiRegistration> {
+        if let Some(Platform::Lti(registration)) = &self.platform { Some(registration) } else { None }
+    }
 }
 
 /// The user type of administrators. Tenants define all other types.

@@ -11,6 +11,8 @@ pub enum Platform {
         sealed_secret: Vec<u8>,
         /// The platform also sends a `userID` for people whom it does not know.
         doubts_user_ids: bool,
+        /// Its links to published recordings don't expire, even if the policy forbids public links.
+        has_lasting_links: bool,
     },
     Lti(LtiRegistration),
 }
@@ -21,14 +23,60 @@ impl Platform {
     pub const fn doubts_user_ids(&self) -> bool {
         matches!(self, Self::BigBlueButton { doubts_user_ids: true, .. })
     }
+
+    #[must_use]
+    pub const fn has_lasting_links(&self) -> bool {
+        matches!(self, Self::BigBlueButton { has_lasting_links: true, .. })
+    }
 }
 
-/// A platform that launches Plenary with LTI 1.3.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+/// A platform that launches Plenary with LTI 1.3. While a dynamic registration is pending, all its texts are empty.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LtiRegistration {
     pub issuer: String,
     pub client_id: String,
     pub deployment_ids: Vec<String>,
     pub authorization_url: String,
     pub jwks_url: String,
+    /// The roles that host. Absent in registrations of version 0.5, in which only `membership#Instructor` does.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub host_roles: Vec<LtiRole>,
+}
+
+impl LtiRegistration {
+    /// In `deployment_ids`, this accepts every deployment of the client id.
+    pub const ANY_DEPLOYMENT: &str = "*";
+
+    /// Whether the platform has yet to register itself.
+    #[must_use]
+    pub const fn is_pending(&self) -> bool {
+        self.issuer.is_empty()
+    }
+
+    #[must_use]
+    pub fn has_deployment(&self, id: &str) -> bool {
+        self.deployment_ids.iter().any(|own| own == id || own == Self::ANY_DEPLOYMENT)
+    }
+
+    /// Whether a launch could belong to both.
+    #[must_use]
+    pub fn overlaps(&self, other: &Self) -> bool {
+        let accepts = |one: &Self, other: &Self| other.deployment_ids.iter().any(|id| one.has_deployment(id));
+        self.issuer.trim_end_matches('/') == other.issuer.trim_end_matches('/')
+            && self.client_id == other.client_id
+            && (accepts(self, other) || accepts(other, self))
+    }
+}
+
+/// A role in a launch that can make its user a host. Those in the institution count only for a user who has no role in
+/// the course.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum LtiRole {
+    Instructor,
+    TeachingAssistant,
+    ContentDeveloper,
+    Administrator,
+    InstitutionInstructor,
+    InstitutionAdministrator,
 }

@@ -62,7 +62,7 @@ pub use id::{
     ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,
     WhiteboardId,
 };
-pub use integrations::{LtiRegistration, Platform};
+pub use integrations::{LtiRegistration, LtiRole, Platform};
 pub use livekit::{AgentJob, Dispatch, LiveKitClient, LiveKitKey, LiveKitRoom};
 pub use mail::{Mail, MailCount, MailKind, MailPause, MailQuota, MailStatus, RESET_MAIL_LIFETIME, WebhookProblem};
 pub use meetings::{

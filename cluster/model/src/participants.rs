@@ -168,6 +168,10 @@ pub struct Activity {
     /// Number of raised hands, reactions, votes and questions, excluding anonymous ones. Capped at
     /// [`Self::MAX_CONTRIBUTIONS`].
     pub contributions: u32,
+    /// The numbers of raised hands and of reactions, each with the same cap. They are counted only for a learning
+    /// platform that has asked for them.
+    pub hands: u8,
+    pub reactions: u8,
     /// When the durations were last updated.
     pub counted: Timestamp,
 }
@@ -192,9 +196,8 @@ impl Activity {
             connected: self.connected + passed,
             camera: self.camera + with(Source::Camera),
             microphone: self.microphone + with(Source::Microphone),
-            messages: self.messages,
-            contributions: self.contributions,
             counted: now,
+            ..self
         }
     }
 }

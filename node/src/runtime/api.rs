@@ -16,6 +16,7 @@ use super::tasks::Tasks;
 use crate::config::{self, Config};
 use crate::features::ldap::{LdapServers, review};
 use crate::features::model_status::ModelStatus;
+use crate::features::office::LibreOffice;
 use crate::features::platforms::PlatformClient;
 use crate::features::quality::explain::relays::ClusterRelays;
 use crate::features::{accounts, mail};
@@ -137,6 +138,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         sender: mail::sender(mail).map_or(defaults.sender, |sender| sender.email.to_string()),
         receivers: config.webhooks.receiver_rules(),
         platform_client: Some(Arc::new(PlatformClient::new(config.webhooks.receiver_rules()))),
+        converter: Some(Arc::new(LibreOffice::new(config.storage_parent().join("conversions")))),
         cdn_url: config.streaming.cdn_base(),
         tenant_streams: if config.streaming.tenant_streams == 0 { u32::MAX } else { config.streaming.tenant_streams },
         speech_recognition: !config.speech.model.is_empty(),

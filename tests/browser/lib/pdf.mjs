@@ -24,8 +24,8 @@ function contentOf(page, detailed, height) {
   return `<< /Length ${content.length} >>\nstream\n${content}\nendstream`;
 }
 
-/** A PDF whose page n has a colour of its own and the text "Page n". No password opens a `locked` one. */
-export function pdfOf(pages, { detailed = false, locked = false, portrait = false } = {}) {
+/** A PDF whose page n has a colour of its own and the text "Page n". No password opens a `locked` one. `annotations` go on each page. */
+export function pdfOf(pages, { detailed = false, locked = false, portrait = false, annotations = '' } = {}) {
   const height = portrait ? Math.round(WIDTH * Math.SQRT2) : HEIGHT;
   const numbers = Array.from({ length: pages }, (_, index) => index + 1);
   const objects = [
@@ -33,7 +33,7 @@ export function pdfOf(pages, { detailed = false, locked = false, portrait = fals
     `<< /Type /Pages /Count ${pages} /Kids [${numbers.map((page) => `${2 * page + 2} 0 R`).join(' ')}] >>`,
     '<< /Type /Font /Subtype /Type1 /BaseFont /Helvetica >>',
     ...numbers.flatMap((page) => [
-      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${WIDTH} ${height}] /Resources << /Font << /F 3 0 R >> >> /Contents ${2 * page + 3} 0 R >>`,
+      `<< /Type /Page /Parent 2 0 R /MediaBox [0 0 ${WIDTH} ${height}] /Resources << /Font << /F 3 0 R >> >> /Contents ${2 * page + 3} 0 R /Annots [${annotations}] >>`,
       contentOf(page, detailed, height),
     ]),
   ];
@@ -53,9 +53,9 @@ export function pdfOf(pages, { detailed = false, locked = false, portrait = fals
 export const pdfFile = (pages, { name = 'Lecture.pdf', ...options } = {}) => ({ name, mimeType: 'application/pdf', buffer: pdfOf(pages, options) });
 
 /** In the page. Firefox's driver takes only paths, and neither driver can drop a file. */
-function give({ name, mimeType, base64, isDropped, within }) {
+function give({ files, isDropped, within }) {
   const dataTransfer = new DataTransfer();
-  dataTransfer.items.add(new File([Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))], name, { type: mimeType }));
+  for (const { name, mimeType, base64 } of files) dataTransfer.items.add(new File([Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))], name, { type: mimeType }));
   if (isDropped) {
     const drop = Object.defineProperty(new DragEvent('drop', { bubbles: true, cancelable: true }), 'dataTransfer', { value: dataTransfer });
     document.querySelector('[data-testid=stage]').dispatchEvent(drop);
@@ -64,11 +64,13 @@ function give({ name, mimeType, base64, isDropped, within }) {
   }
 }
 
-/** Chooses a file in the list of slides, which is within the element with this selector. */
-export async function chooseFile(page, { buffer, ...file }, within = 'body') {
+const encoded = (files) => [files].flat().map(({ buffer, ...file }) => ({ ...file, base64: buffer.toString('base64') }));
+
+/** Chooses a file or several in the list of slides, which is within the element with this selector. */
+export async function chooseFile(page, files, within = 'body') {
   await page.locator(`${within} [data-testid=choose-slides][aria-disabled=false]`).waitFor();
-  await page.evaluate(give, { ...file, base64: buffer.toString('base64'), isDropped: false, within });
+  await page.evaluate(give, { files: encoded(files), isDropped: false, within });
 }
 
 /** Drops a file on the stage of a call. */
-export const dropFile = (page, { buffer, ...file }) => page.evaluate(give, { ...file, base64: buffer.toString('base64'), isDropped: true });
+export const dropFile = (page, file) => page.evaluate(give, { files: encoded(file), isDropped: true });

@@ -275,6 +275,11 @@ export class Api {
     });
   }
 
+  /** Posts a file to a path relative to a meeting, whose response is a file too. */
+  exchange(meeting: string, path: string, file: Blob): Promise<Response> {
+    return this.#ask('POST', pathInMeeting(meeting, path), file, { upload: { fetch: this.#fetch, signal: undefined } });
+  }
+
   /** Uploads a file to a meeting. */
   async upload(
     meeting: string,

@@ -199,6 +199,7 @@ export interface Routes {
   "POST api/meeting/{}/reopen": MeetingStatusChange;
   "POST api/meeting/{}/resume": MeetingStatusChange;
   "POST api/meeting/{}/search-users": UserSearchResult;
+  "GET api/meeting/{}/slide-conversion": SlideConversion;
   "DELETE api/meeting/{}/spotlights": SpotlightList;
   "GET api/meeting/{}/spotlights": SpotlightList;
   "POST api/meeting/{}/start": StartedMeeting;
@@ -334,6 +335,8 @@ export interface ApiKey {
   created_by: string | null;
   expires_at: string | null;
   id: string;
+  /** Present, and true, if this platform's links to recordings don't expire. */
+  lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
   /** Present for the key of a learning platform. */
@@ -572,6 +575,8 @@ export interface CreatedApiKey {
   id: string;
   /** The secret to send as a bearer token, or BigBlueButton's shared secret; empty for LTI. It is shown only once. */
   key: string;
+  /** Present, and true, if this platform's links to recordings don't expire. */
+  lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
   /** Present for the key of a learning platform. */
@@ -1266,6 +1271,8 @@ export interface ListedApiKey {
   creator_name: string | null;
   expires_at: string | null;
   id: string;
+  /** Present, and true, if this platform's links to recordings don't expire. */
+  lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
   /** Present for the key of a learning platform. */
@@ -1407,14 +1414,19 @@ export interface LiveStatisticsReport {
 /** A meeting setting that a policy can lock. */
 export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees' | 'attendee_permissions.ask' | 'attendee_permissions.ask_anonymously';
 
-/** A platform that launches Plenary with LTI 1.3. */
+/** A platform that launches Plenary with LTI 1.3. While a dynamic registration is pending, all its texts are empty. */
 export interface LtiRegistration {
   authorization_url: string;
   client_id: string;
   deployment_ids: string[];
+  /** The roles that host. Absent in registrations of version 0.5, in which only `membership#Instructor` does. */
+  host_roles?: LtiRole[];
   issuer: string;
   jwks_url: string;
 }
+
+/** A role in a launch that can make its user a host. Those in the institution count only for a user who has no role in the course. */
+export type LtiRole = 'instructor' | 'teaching_assistant' | 'content_developer' | 'administrator' | 'institution_instructor' | 'institution_administrator';
 
 export type MediaKind = 'audio' | 'video';
 
@@ -2079,10 +2091,12 @@ export interface PlannedGroupList {
   groups: PlannedGroup[];
 }
 
-/** A PDF from a learning platform. */
+/** A PDF, picture or office document from a learning platform. */
 export interface PlatformDocument {
   /** The whiteboard for its pages, which may not exist yet. */
   deck: string;
+  /** The platform wants the attendees to get the file. */
+  downloadable: boolean;
   /** Why it has failed. */
   error: string | null;
   id: string;
@@ -2099,7 +2113,7 @@ export interface PlatformRoom {
   documents: PlatformDocument[];
   /** The parameters that the platform has set and that are not in force. */
   unsupported: string[];
-  /** Plain text. For hosts and co-hosts, it includes the platform's message to them. */
+  /** Text with the formatting of the chat. For hosts and co-hosts, it includes the platform's message to them. */
   welcome: string | null;
 }
 
@@ -3036,6 +3050,12 @@ export interface SkippedRow {
   reason: SkipReason;
   /** The number of the row, as spreadsheet programs show it. */
   row: number;
+}
+
+/** What this node converts. */
+export interface SlideConversion {
+  /** The maximum size of an office document; `null` if this node has no converter. */
+  max_bytes: number | null;
 }
 
 export interface SlideList {

@@ -9,7 +9,7 @@ use plenary_directory::state::{Action, Secret, State};
 use super::Form::{Derived, Foreign, Lasting, Signed, Stored};
 use super::{Declaration, End, Holder, Issuer, was_disabled, was_erased};
 use crate::auth::join_link::LinkToken;
-use crate::auth::key::{has_usable_key, is_usable};
+use crate::auth::key::{has_lasting_links, has_usable_key, is_usable};
 use crate::auth::lti::Launch;
 use crate::auth::playback_link::PlaybackLink;
 use crate::auth::recordings::Watcher;
@@ -236,7 +236,8 @@ credentials! {
         // A link that never expires is a public one.
         Protection => link.exp.is_none() && is_protected(state, meeting.id),
         Demotion => link.exp.is_none()
-            && !state.has_right(&meeting.tenant, Some(&meeting.creator), Right::SharePublicly),
+            && !state.has_right(&meeting.tenant, Some(&meeting.creator), Right::SharePublicly)
+            && !has_lasting_links(state, meeting, now),
     }
 
     /// A recording's share, whether its audience has a link or their own tokens.
@@ -303,7 +304,7 @@ credentials! {
     Ticket as RoomToken: Person, Cluster, Signed("plenary-resume");
     /// A shared secret for BigBlueButton's API, or an LTI registration.
     PlatformKey as ApiKey: Application, Administrator, Stored;
-    /// An LTI launch in progress. It names its registration.
+    /// An LTI launch or selection in progress. It names its registration.
     LtiLogin as ApiKey: Bearer, Cluster, Signed(SIGN_IN);
     /// A single sign-on in progress.
     SignInFlow: Bearer, Cluster, Signed(SIGN_IN);

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use jsonwebtoken::decode_header;
 use parking_lot::Mutex;
 use plenary_directory::model::{LtiRegistration, Timestamp};
 
@@ -19,6 +20,9 @@ const FRESH_FOR: Duration = Duration::from_mins(5);
 
 /// The pause between fetches for unknown keys, since anyone can send a token with one.
 const PAUSE: Duration = Duration::from_secs(5);
+
+/// The standard requires the first. Blackboard also offers others.
+const ALGORITHMS: [&str; 6] = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512"];
 
 struct KeySet {
     keys: PublishedKeys,
@@ -40,10 +44,17 @@ impl PlatformKeys {
         token: &str,
         now: Timestamp,
     ) -> Result<Claims, LaunchError> {
+        let algorithm = format!("{:?}", decode_header(token).map_err(|_| LaunchError::Signature)?.alg);
+        if algorithm.starts_with("HS") {
+            return Err(LaunchError::Signature);
+        }
+        if !ALGORITHMS.contains(&&*algorithm) {
+            return Err(LaunchError::Algorithm(algorithm));
+        }
         let verify = |set: &KeySet| {
             let keys = Keys::Published(set.keys.clone());
-            let verifier = Issuer::new("RS256", keys, Some(issuer), Some(client_id), ClaimNames::default());
-            verifier.expect("RS256 takes published keys").signed_claims(token)
+            let verifier = Issuer::new(&algorithm, keys, Some(issuer), Some(client_id), ClaimNames::default());
+            verifier.expect("RSA takes published keys").signed_claims(token)
         };
         let source = self.source(jwks_url, now);
         let fresh = source.copy(now).filter(|set| Duration::from_millis(now.millis_since(set.fetched_at)) < FRESH_FOR);

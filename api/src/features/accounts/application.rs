@@ -1,6 +1,7 @@
 //! The fields that make a new API key that of an application or a learning platform.
 
-use plenary_directory::model::{ADMIN, LtiRegistration, Platform, TenantId, UserId};
+use plenary_directory::model::{ADMIN, ApiKey, LtiRegistration, LtiRole, Platform, TenantId, UserId};
+use plenary_directory::state::Rejection;
 use schemars::JsonSchema;
 use serde::Serialize;
 use url::Url;
@@ -11,6 +12,19 @@ use crate::http::problem::{Code, Problem};
 
 /// Canvas has a deployment for each account or course that installs a tool.
 const DEPLOYMENTS_MAX: usize = 50;
+
+const HOST_ROLES: [(&str, LtiRole); 6] = [
+    ("instructor", LtiRole::Instructor),
+    ("teaching_assistant", LtiRole::TeachingAssistant),
+    ("content_developer", LtiRole::ContentDeveloper),
+    ("administrator", LtiRole::Administrator),
+    ("institution_instructor", LtiRole::InstitutionInstructor),
+    ("institution_administrator", LtiRole::InstitutionAdministrator),
+];
+
+/// Older versions of Open edX send only roles in the institution. Newer ones make learners who moderate a forum teaching
+/// assistants.
+const DEFAULT_HOSTS: [LtiRole; 2] = [LtiRole::Instructor, LtiRole::InstitutionInstructor];
 
 /// The protocol of a learning platform.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -35,6 +49,7 @@ pub(super) struct Application {
     pub(super) platform: Option<PlatformName>,
     pub(super) lti: Option<LtiRegistration>,
     pub(super) doubts_user_ids: bool,
+    pub(super) has_lasting_links: bool,
 }
 
 impl Application {
@@ -54,6 +69,12 @@ impl Application {
         );
         let doubts_user_ids =
             fields.protective(Protective::when("trust_user_ids", false), Fields::boolean) == Some(false);
+        fields.about(
+            "lasting_links",
+            "Whether a `bigbluebutton` platform's links to published recordings keep playing, even if the policy \
+             forbids public links. Default: false.",
+        );
+        let has_lasting_links = fields.boolean("lasting_links") == Some(true);
         let name = fields.text("application", 1..=40);
         let names = [("bigbluebutton", PlatformName::BigBlueButton), ("lti", PlatformName::Lti)];
         let (platform, lti) = (fields.choice("platform", &names), fields.object("lti", read_registration));
@@ -70,29 +91,46 @@ impl Application {
             ("lti", "send `lti` if, and only if, `platform` is `lti`")
         } else if doubts_user_ids && platform != Some(PlatformName::BigBlueButton) {
             ("trust_user_ids", "`trust_user_ids` applies only if `platform` is `bigbluebutton`")
+        } else if has_lasting_links && platform != Some(PlatformName::BigBlueButton) {
+            ("lasting_links", "`lasting_links` applies only if `platform` is `bigbluebutton`")
         } else {
-            return Some(Self { user: application?, platform, lti: lti.flatten(), doubts_user_ids });
+            return Some(Self { user: application?, platform, lti: lti.flatten(), doubts_user_ids, has_lasting_links });
         };
         fields.add_error(field, "not_allowed", message);
         None
     }
 
-    /// Refuses a second role for the application, and a registration that would take another's launches or whose keys
-    /// the nodes may not fetch.
-    pub(super) async fn check(&self, app: &App, tenant: &TenantId, user_type: Option<&str>) -> Result<(), Problem> {
+    /// Adds the default roles to a registration. Refuses a second role for the application, and a registration that would
+    /// take another's launches or whose keys the nodes may not fetch.
+    pub(super) async fn complete(
+        &mut self,
+        app: &App,
+        tenant: &TenantId,
+        user_type: Option<&str>,
+    ) -> Result<(), Problem> {
         let state = app.directory().read_linearizable().await?;
         if state.keys_of(tenant, &self.user).any(|key| key.user_type.as_deref() != user_type) {
             let message = "all keys of an application need the same `user_type`: send that, or revoke the others first";
             return Err(Problem::of_field(Code::Conflict, "user_type", "not_allowed", message));
         }
-        let Some(lti) = &self.lti else { return Ok(()) };
-        let overlaps = |other: &LtiRegistration| {
-            other.issuer.trim_end_matches('/') == lti.issuer.trim_end_matches('/')
-                && other.client_id == lti.client_id
-                && other.deployment_ids.iter().any(|id| lti.deployment_ids.contains(id))
-        };
-        let mut others = state.platform_keys().filter(|key| key.tenant != *tenant || key.user != self.user);
-        if others.any(|key| matches!(&key.platform, Some(Platform::Lti(other)) if overlaps(other))) {
+        let Some(lti) = &mut self.lti else { return Ok(()) };
+        if state.cluster_version() < 6 {
+            if lti.is_pending() {
+                return Err(Rejection::NotSupportedYet.into());
+            }
+            // That is what a registration without roles means.
+            if lti.host_roles == [LtiRole::Instructor] {
+                lti.host_roles.clear();
+            }
+        } else if lti.host_roles.is_empty() {
+            // A replacement must not make new hosts.
+            let earlier = state.keys_of(tenant, &self.user).filter_map(ApiKey::lti).last();
+            lti.host_roles = earlier.map_or_else(|| DEFAULT_HOSTS.to_vec(), |earlier| earlier.host_roles.clone());
+        }
+        if lti.is_pending() {
+            return Ok(());
+        }
+        if state.is_registered_by_another(tenant, &self.user, lti) {
             let message = "another application has registered this deployment: revoke that registration first";
             return Err(Problem::of_field(Code::Conflict, "lti.deployment_ids", "not_allowed", message));
         }
@@ -104,9 +142,27 @@ impl Application {
 }
 
 fn read_registration(fields: &mut Fields<'_>) -> Option<LtiRegistration> {
+    fields.about(
+        "host_roles",
+        "The roles that host. Default: those of the application's latest registration, or else `instructor` and \
+         `institution_instructor`.",
+    );
+    fields.about(
+        "dynamic",
+        "The platform registers itself, so the other details are left out. `key` is then the URL to enter there. It \
+         works once, for a day.",
+    );
+    let host_roles = fields.choices("host_roles", &HOST_ROLES);
+    if host_roles.as_ref().is_some_and(Vec::is_empty) {
+        fields.add_error("host_roles", "out_of_range", "`host_roles` needs a role, or nobody could start a meeting");
+    }
+    let (host_roles, is_dynamic) = (host_roles.unwrap_or_default(), fields.boolean("dynamic") == Some(true));
+    if is_dynamic {
+        return Some(LtiRegistration { host_roles, ..LtiRegistration::default() });
+    }
     fields.about("issuer", "The platform's id, exactly as in the claim `iss`.");
     fields.about("client_id", "The id that the platform has given to Plenary.");
-    fields.about("deployment_ids", "The deployments that may launch.");
+    fields.about("deployment_ids", "The deployments that may launch; `*` stands for all.");
     fields.about("authorization_url", "The platform's OpenID Connect authentication endpoint.");
     fields.about("jwks_url", "The URL of the platform's public keys.");
     let [issuer, client_id] = ["issuer", "client_id"].map(|name| {
@@ -131,5 +187,6 @@ fn read_registration(fields: &mut Fields<'_>) -> Option<LtiRegistration> {
         client_id: client_id?,
         authorization_url: authorization_url?,
         jwks_url: jwks_url?,
+        host_roles,
     })
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use plenary_directory::model::{ApiKey, KeyId, Platform, Timestamp, UserId};
+use plenary_directory::model::{ApiKey, KeyId, LtiRegistration, Platform, Timestamp, UserId};
 use plenary_directory::state::{Command, Rejection, State};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -16,6 +16,7 @@ use crate::app::App;
 use crate::http::body::JsonObject;
 use crate::http::caller::Admin;
 use crate::http::fields::{Fields, Protective};
+use crate::http::origin::Site;
 use crate::http::page::Page;
 use crate::http::path::Path;
 use crate::http::problem::Problem;
@@ -57,26 +58,32 @@ impl ListedApiKey {
 pub(crate) async fn create(
     app: App,
     Admin(user): Admin,
+    site: Site,
     body: JsonObject,
 ) -> Result<Created<ApiResponse<CreatedApiKey>>, Problem> {
     let NewKey { name, user: mut who, user_type, expires_at, application } = body.read(read_body)?;
     let id = KeyId::from_uuid(Uuid::now_v7());
     let (mut text, digest) = auth::mint_key(id).ok_or_else(Problem::internal)?;
     let mut platform = None;
-    if let Some(application) = application {
+    if let Some(mut application) = application {
         // Older nodes would let an issuer's tokens name the application and its users.
         if app.directory().read_local().cluster_version() < 5 {
             return Err(Rejection::NotSupportedYet.into());
         }
-        application.check(&app, &user.tenant, user_type.as_deref()).await?;
+        application.complete(&app, &user.tenant, user_type.as_deref()).await?;
         who = Some(application.user);
-        // Nobody learns the bearer secret of a platform's key.
         (platform, text) = match application.platform {
             Some(PlatformName::BigBlueButton) => {
                 let secret = shared_secret()?;
-                (Some(app.signing_secrets.protect_platform(id, &secret, application.doubts_user_ids)), secret)
+                let sealed_secret = app.signing_secrets.protect_platform(id, &secret);
+                let Application { doubts_user_ids, has_lasting_links, .. } = application;
+                (Some(Platform::BigBlueButton { sealed_secret, doubts_user_ids, has_lasting_links }), secret)
             }
-            Some(PlatformName::Lti) => (application.lti.map(Platform::Lti), String::new()),
+            Some(PlatformName::Lti) => {
+                let is_pending = application.lti.as_ref().is_some_and(LtiRegistration::is_pending);
+                let url = is_pending.then(|| site.link(&app, &format!("/lti/register?link={text}")));
+                (application.lti.map(Platform::Lti), url.unwrap_or_default())
+            }
             None => (None, text),
         };
     }

@@ -52,6 +52,9 @@ pub(crate) struct ApiKeyView {
     /// Present, and false, if a `userID` from this platform does not let its user skip the waiting room.
     #[serde(skip_serializing_if = "Option::is_none")]
     trust_user_ids: Option<bool>,
+    /// Present, and true, if this platform's links to recordings don't expire.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lasting_links: Option<bool>,
 }
 
 impl ApiKeyView {
@@ -59,7 +62,6 @@ impl ApiKeyView {
         let ApiKey { id, name, user, user_type, created_at, expires_at, created_by, .. } = key.clone();
         let (application, platform) =
             (user.integration_name().map(str::to_owned), key.platform.as_ref().map(Into::into));
-        let lti = if let Some(Platform::Lti(registration)) = &key.platform { Some(registration.clone()) } else { None };
         let trust_user_ids = key.platform.as_ref().is_some_and(Platform::doubts_user_ids).then_some(false);
         Self {
             id,
@@ -71,8 +73,9 @@ impl ApiKeyView {
             created_by,
             application,
             platform,
-            lti,
+            lti: key.lti().cloned(),
             trust_user_ids,
+            lasting_links: key.platform.as_ref().is_some_and(Platform::has_lasting_links).then_some(true),
         }
     }
 }

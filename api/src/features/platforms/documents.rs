@@ -8,19 +8,23 @@ use std::time::Duration;
 use axum::body::Bytes;
 use axum::http::Request;
 use axum::http::header::LOCATION;
+use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use parking_lot::Mutex;
 use plenary_directory::model::{ApiKey, FileId, KeyId, MeetingId};
 use plenary_directory::state::{Command, PlatformCommand};
 use plenary_input::text::shortened;
 use tokio::sync::Semaphore;
+use tokio::time::timeout;
 use url::Url;
 use uuid::Uuid;
 
 use crate::app::App;
+use crate::features::files::media_types::by_signature;
 use crate::features::files::names;
 use crate::http::problem::{Problem, shown_size};
 use crate::limits::fair_queue::FairQueue;
+use crate::ports::converter::{NO_CONVERTER, is_office_file};
 use crate::ports::web::ResponseLimits;
 
 /// The maximum size of a document in bytes.
@@ -30,6 +34,9 @@ pub(crate) const DOCUMENT_BYTES_MAX: usize = 30_000_000;
 pub(super) const LOADING_TIME: Duration = Duration::from_mins(3);
 
 const LIMITS: ResponseLimits = ResponseLimits { bytes: DOCUMENT_BYTES_MAX, time: Duration::from_mins(1) };
+
+/// The answer to a platform waits this long for the downloads, because Sakai offers its files only until then.
+const ANSWER_DELAY: Duration = Duration::from_secs(5);
 
 /// Greenlight redirects to its storage.
 const REDIRECTS_MAX: usize = 5;
@@ -65,11 +72,14 @@ impl Downloads {
 pub(crate) struct SentDocument {
     pub(crate) name: String,
     pub(crate) source: Source,
+    pub(crate) is_downloadable: bool,
 }
 
 pub(crate) enum Source {
     Url(String),
     Content(Vec<u8>),
+    /// With the reason.
+    Missing(String),
 }
 
 /// The documents of one request. A command announces their [names](Self::names), and then they are loaded.
@@ -85,17 +95,27 @@ impl NewDocuments {
         self.0.iter().map(|(id, one)| (*id, short(&one.name))).collect()
     }
 
-    /// Downloads continue in the background. Hosts see each document's status.
+    /// Those that the attendees are to get as files. Older nodes can't store that.
+    pub(crate) fn downloadable(&self, app: &App) -> Vec<FileId> {
+        let is_stored = app.directory().read_local().cluster_version() >= 6;
+        self.0.iter().filter(|(_, one)| one.is_downloadable && is_stored).map(|(id, _)| *id).collect()
+    }
+
+    /// Slow downloads continue in the background. Hosts see each document's status.
     pub(crate) async fn load(self, app: &App, key: &ApiKey, meeting: MeetingId) {
+        let mut downloads = Vec::new();
         for (id, SentDocument { source, .. }) in self.0 {
             match source {
                 Source::Content(content) => finish(app, meeting, id, Ok(content)).await,
+                Source::Missing(reason) => finish(app, meeting, id, Err(reason)).await,
                 Source::Url(url) => {
                     let work = fetch(app.clone(), key.clone(), meeting, id, url);
-                    app.sessions.spawn(app.shutdown.clone().run_until_cancelled_owned(work));
+                    downloads.push(app.sessions.spawn(app.shutdown.clone().run_until_cancelled_owned(work)));
                 }
             }
         }
+        // Dropping the handle of a task leaves it running.
+        let _ = timeout(ANSWER_DELAY, join_all(downloads)).await;
     }
 }
 
@@ -135,11 +155,22 @@ async fn finish(app: &App, meeting: MeetingId, document: FileId, content: Result
     }
 }
 
-async fn store(app: &App, meeting: MeetingId, document: FileId, content: Vec<u8>) -> Result<(), String> {
+/// Browsers render PDFs and pictures themselves.
+fn check_type(app: &App, content: &[u8]) -> Result<(), &'static str> {
     // PDF readers accept the header anywhere in the first 1,024 bytes.
-    if !content.windows(5).take(1_024).any(|bytes| bytes == b"%PDF-") {
-        return Err("the file is not a PDF: export it as one".to_owned());
+    if content.windows(5).take(1_024).any(|bytes| bytes == b"%PDF-") || by_signature(content).is_some() {
+        Ok(())
+    } else if !is_office_file(content) {
+        Err("the file is not a PDF, a picture or an office document: export it as a PDF")
+    } else if app.settings.converter.as_ref().is_some_and(|converter| converter.is_available()) {
+        Ok(())
+    } else {
+        Err(NO_CONVERTER)
     }
+}
+
+async fn store(app: &App, meeting: MeetingId, document: FileId, content: Vec<u8>) -> Result<(), String> {
+    check_type(app, &content)?;
     let (size, limit) = (content.len() as u64, app.settings.largest_file.min(DOCUMENT_BYTES_MAX as u64));
     if size > limit {
         return Err(format!("the file is larger than {}", shown_size(limit)));

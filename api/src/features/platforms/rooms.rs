@@ -81,6 +81,7 @@ pub(crate) struct Opening {
     pub(crate) settings: RoomSettings,
     pub(crate) metadata: BTreeMap<String, String>,
     pub(crate) documents: Vec<(FileId, String)>,
+    pub(crate) downloadable: Vec<FileId>,
 }
 
 impl Opening {
@@ -105,14 +106,16 @@ impl Opening {
             ..NewMeeting::new(id, room, key.tenant.clone(), key.user.clone(), title)
         };
         let meeting = state.with_meeting_defaults(meeting);
-        Self { meeting, settings: RoomSettings::default(), metadata: BTreeMap::new(), documents: Vec::new() }
+        let (settings, metadata, documents, downloadable) = Default::default();
+        Self { meeting, settings, metadata, documents, downloadable }
     }
 
     /// Returns the room's running meeting. That is another one if a concurrent request has opened the room first.
     pub(crate) async fn propose(self, app: &App, integration: &Integration, name: &str) -> Result<MeetingId, Problem> {
-        let Self { meeting, settings, metadata, documents } = self;
+        let Self { meeting, settings, metadata, documents, downloadable } = self;
         let (id, meeting, settings) = (meeting.id, Arc::new(meeting), Arc::new(settings));
-        let command = PlatformCommand::Open { room: name.to_owned(), meeting, settings, metadata, documents };
+        let command =
+            PlatformCommand::Open { room: name.to_owned(), meeting, settings, metadata, documents, downloadable };
         match integration.propose(app, id, Command::Platform(command)).await {
             Ok(_) => Ok(id),
             Err(problem) => running(&*app.directory().read_linearizable().await?, integration, name).ok_or(problem),

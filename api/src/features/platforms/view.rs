@@ -10,7 +10,7 @@ use super::documents::LOADING_TIME;
 /// What a learning platform has sent for a running meeting. The lists are empty except for hosts and co-hosts.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct PlatformRoom {
-    /// Plain text. For hosts and co-hosts, it includes the platform's message to them.
+    /// Text with the formatting of the chat. For hosts and co-hosts, it includes the platform's message to them.
     welcome: Option<String>,
     /// The parameters that the platform has set and that are not in force.
     unsupported: Vec<String>,
@@ -18,7 +18,7 @@ pub(super) struct PlatformRoom {
     documents: Vec<PlatformDocument>,
 }
 
-/// A PDF from a learning platform.
+/// A PDF, picture or office document from a learning platform.
 #[derive(Debug, Serialize, JsonSchema)]
 struct PlatformDocument {
     id: FileId,
@@ -28,6 +28,8 @@ struct PlatformDocument {
     error: Option<String>,
     /// The whiteboard for its pages, which may not exist yet.
     deck: WhiteboardId,
+    /// The platform wants the attendees to get the file.
+    downloadable: bool,
 }
 
 /// Whether a document can be downloaded.
@@ -65,7 +67,14 @@ impl PlatformRoom {
                 None if now < document.added_at.after(LOADING_TIME) => (DocumentStatus::Loading, None),
                 None => (DocumentStatus::Failed, Some("the download was interrupted or is taking too long".to_owned())),
             };
-            PlatformDocument { id, name: document.name.clone(), status, error, deck: deck_of(id) }
+            PlatformDocument {
+                id,
+                name: document.name.clone(),
+                status,
+                error,
+                deck: deck_of(id),
+                downloadable: document.is_downloadable,
+            }
         };
         let documents = state.documents(meeting).map(view).collect();
         Some(Self { welcome, unsupported: settings.unsupported.clone(), documents })

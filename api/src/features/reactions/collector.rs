@@ -7,7 +7,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, ParticipantId, Permission, RoomId};
-use plenary_directory::state::{Command, REACTING_MAX, REACTIONS_MAX, Reaction, Rejection, State, can_contribute};
+use plenary_directory::state::{Command, REACTING_MAX, REACTIONS_MAX, Reaction, Rejection, State};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
@@ -103,9 +103,11 @@ impl Reactions {
     }
 }
 
-/// The participants whose reactions can still raise their engagement score.
+/// The participants whose reactions are still counted.
 fn contributors(state: &State, meeting: MeetingId, collected: &Collected) -> Vec<ParticipantId> {
-    let is_counted = |id: &&ParticipantId| state.participant(meeting, **id).is_some_and(can_contribute);
+    let is_counted = |id: &&ParticipantId| {
+        state.participant(meeting, **id).is_some_and(|one| state.activity_with_reaction(one).is_some())
+    };
     collected.keys().filter(is_counted).take(REACTING_MAX).copied().collect()
 }
 

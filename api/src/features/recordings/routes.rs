@@ -35,7 +35,7 @@ use crate::input::misnamed::ids_in;
 const MAX_RETENTION_DAYS: u64 = 3650;
 
 /// The maximum length of a title in characters.
-const MAX_TITLE: usize = 200;
+pub(crate) const MAX_TITLE: usize = 200;
 
 const DAY: Duration = Duration::from_hours(24);
 

@@ -5,6 +5,7 @@
 //! whiteboard, where the pages lie one below the other. A drawing has the audience of its page ([`page_of`]).
 
 pub(crate) mod cache;
+pub(crate) mod conversion;
 pub(crate) mod routes;
 mod upload;
 

@@ -50,6 +50,9 @@ pub(super) fn requested(call: &Call) -> Result<Vec<(CallbackKind, String)>, Fail
             callbacks.push((kind, return_url(url).ok_or_else(invalid)?));
         }
     }
+    if callbacks.iter().all(|(kind, _)| *kind != CallbackKind::Ended) {
+        callbacks.extend(call.text("meetingEndedURL").and_then(return_url).map(|url| (CallbackKind::Ended, url)));
+    }
     Ok(callbacks)
 }
 

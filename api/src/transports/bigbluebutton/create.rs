@@ -1,19 +1,21 @@
 //! `create`: translates its parameters into a meeting's settings. They only ever tighten the defaults of the tenant's
-//! policy. Unknown parameters are ignored, and protective ones that are not in force are listed for the hosts.
+//! policy. Unknown parameters are ignored, and those that are missed are listed for the hosts. A test compares all
+//! this with the table in `docs/operators/bigbluebutton-parameters.md`.
 
 use std::time::Duration;
 
 use axum::body::Body;
 use plenary_directory::model::{BreakoutPermissions, MeetingId, Permission, PrivateChat, Right};
 use plenary_directory::state::{GuestPolicy, NewMeeting, RoomSettings};
-use quick_xml::escape::unescape;
 use uuid::Uuid;
 
 use super::call::Call;
 use super::failure::Failure;
 use super::meetings::Running;
+use super::welcome::chat_text;
 use super::xml::Xml;
 use super::{callbacks, documents};
+use crate::features::integrations::return_url;
 use crate::features::platforms::rooms::Opening;
 
 /// The maximum size of a room's name and of a password, in bytes.
@@ -35,22 +37,40 @@ const FREE_TEXT: [Permission; 3] = [Permission::Chat, Permission::Ask, Permissio
 /// The first cluster version that can deny [`Permission::Ask`].
 const ASK_PERMISSION_SINCE: u8 = 6;
 
-/// Protective switches that Plenary has no setting for.
-const UNSUPPORTED: [&str; 6] = [
-    "webcamsOnlyForModerator",
-    "lockSettingsHideViewersCursor",
-    "lockSettingsHideViewersAnnotation",
-    "endWhenNoModerator",
-    "meta_bbb-anonymize-chat",
-    "meta_bbb-anonymize-chat-moderators",
+/// The first cluster version that stores for how long a room may be empty, and whether it hands out documents.
+const NEWER_SETTINGS_SINCE: u8 = 6;
+
+/// An empty room is kept for at most a week, because it takes memory and counts as a running meeting.
+const EMPTY_MINUTES_MAX: u32 = 7 * 24 * 60;
+
+/// The switches that Plenary has no setting for, each with the value at which hosts are told.
+const UNSUPPORTED: [(&str, bool); 8] = [
+    ("webcamsOnlyForModerator", true),
+    ("lockSettingsHideViewersCursor", true),
+    ("lockSettingsHideViewersAnnotation", true),
+    ("endWhenNoModerator", true),
+    ("meta_bbb-anonymize-chat", true),
+    ("meta_bbb-anonymize-chat-moderators", true),
+    ("isBreakout", true),
+    ("breakoutRoomsPrivateChatEnabled", false),
+];
+
+/// The parameters whose content is not used.
+const UNUSED: [&str; 5] = [
+    "groups",
+    "notifyRecordingAppend",
+    "sharedNotesInitialContentJsonUrl",
+    "sharedNotesInitialContentMarkdown",
+    "sharedNotesInitialContentMarkdownUrl",
 ];
 
 /// The values of `disabledFeatures` that name something which Plenary has, and which a meeting can't turn off.
-const FIXED_FEATURES: [&str; 13] = [
+const FIXED_FEATURES: [&str; 15] = [
     "captions",
     "chatMessageReactions",
     "customVirtualBackgrounds",
     "deleteChatMessage",
+    "downloadPresentationConvertedToPdf",
     "downloadPresentationWithAnnotations",
     "editChatMessage",
     "learningDashboard",
@@ -59,6 +79,7 @@ const FIXED_FEATURES: [&str; 13] = [
     "privateChat",
     "quizzes",
     "replyChatMessage",
+    "snapshotOfCurrentSlide",
     "virtualBackgrounds",
 ];
 
@@ -70,11 +91,11 @@ const OLDER_SWITCHES: [(&str, &str, bool); 3] = [
 ];
 
 pub(super) async fn create(call: &Call, body: Body) -> Result<Xml, Failure> {
-    let (app, sent) = (&call.app, documents::read(body).await?);
+    let (app, sent) = (&call.app, documents::of_new_meeting(call, body).await?);
     if let Some(meeting) = call.meeting()? {
         return duplicate(call, meeting);
     }
-    let opening = Opening { documents: sent.names(), ..opening(call)? };
+    let opening = Opening { documents: sent.names(), downloadable: sent.downloadable(app), ..opening(call)? };
     let id = opening.meeting.id;
     let meeting = opening.propose(app, &call.integration, call.room()?).await?;
     if meeting != id {
@@ -106,14 +127,17 @@ fn opening(call: &Call) -> Result<Opening, Failure> {
     if room.contains(',') {
         return Err(Failure::invalid("meetingID", "must not contain a comma, which separates ids in `getRecordings`"));
     }
-    let mut meeting = Opening::new(&call.app, &call.integration, call.text("name").unwrap_or(room)).meeting;
+    let defaults = Opening::new(&call.app, &call.integration, call.text("name").unwrap_or(room));
+    let mut meeting = defaults.meeting;
     let settings = room_settings(call, &meeting.name)?;
-    meeting.waiting_room_enabled |= settings.guest_policy == GuestPolicy::Ask;
+    // With `ALWAYS_ACCEPT_AUTH`, only those wait whom the platform doesn't know.
+    meeting.waiting_room_enabled |= matches!(call.text("guestPolicy"), Some("ASK_MODERATOR" | "ALWAYS_ACCEPT_AUTH"));
     meeting.max_participants = meeting.max_participants.min(call.limit("maxParticipants")?.unwrap_or(u32::MAX));
-    let mut opening = Opening { meeting, settings, metadata: call.metadata()?, documents: Vec::new() };
+    let mut opening = Opening { meeting, settings, metadata: call.metadata()?, ..defaults };
     apply_locks(call, &mut opening)?;
     apply_recording(call, &mut opening)?;
     disable_features(call, &mut opening)?;
+    report_unsupported(call, &mut opening.settings)?;
     Ok(opening)
 }
 
@@ -124,14 +148,25 @@ fn room_settings(call: &Call, title: &str) -> Result<RoomSettings, Failure> {
         return Err(Failure::invalid("attendeePW", "must differ from `moderatorPW`, or everyone would be a host"));
     }
     let guest_policy = match call.text("guestPolicy") {
-        None | Some("ALWAYS_ACCEPT") => GuestPolicy::Accept,
+        None | Some("ALWAYS_ACCEPT" | "ALWAYS_ACCEPT_AUTH") => GuestPolicy::Accept,
         Some("ASK_MODERATOR") => GuestPolicy::Ask,
         Some("ALWAYS_DENY") => GuestPolicy::Deny,
-        Some(_) => return Err(Failure::invalid("guestPolicy", "must be ALWAYS_ACCEPT, ASK_MODERATOR or ALWAYS_DENY")),
+        Some(_) => {
+            let problem = "must be ALWAYS_ACCEPT, ALWAYS_ACCEPT_AUTH, ASK_MODERATOR or ALWAYS_DENY";
+            return Err(Failure::invalid("guestPolicy", problem));
+        }
     };
-    let message = |name| {
-        let text = plain_text(call.text(name).unwrap_or_default()).replace("%%CONFNAME%%", title);
-        text[..text.floor_char_boundary(MESSAGE_BYTES)].to_owned()
+    let message = |first: Option<&str>, name| {
+        let html = call.text(name).unwrap_or_default().replace("%%SERVERURL%%", &call.site.link(&call.app, ""));
+        let text =
+            chat_text(&html).replace("%%DIALNUM%%", "").replace("%%CONFNUM%%", "").replace("%%CONFNAME%%", title);
+        let text = [first.unwrap_or_default(), &text].join("\n\n");
+        text[..text.floor_char_boundary(MESSAGE_BYTES)].trim().to_owned()
+    };
+    let is_stored = call.state.cluster_version() >= NEWER_SETTINGS_SINCE;
+    let minutes = |name| {
+        let minutes = call.limit(name).ok().flatten().filter(|_| is_stored);
+        minutes.unwrap_or(0).min(EMPTY_MINUTES_MAX)
     };
     let now = call.app.services.clock.now();
     Ok(RoomSettings {
@@ -140,15 +175,18 @@ fn room_settings(call: &Call, title: &str) -> Result<RoomSettings, Failure> {
         guest_policy,
         forbids_recording: !call.is_on("record")?,
         return_url: call.return_url(),
-        welcome: message("welcome"),
-        host_message: message("moderatorOnlyMessage"),
+        welcome: message(call.text("bannerText"), "welcome"),
+        host_message: message(None, "moderatorOnlyMessage"),
         unsupported: Vec::new(),
         ends_at: call.limit("duration")?.map(|minutes| now.after(Duration::from_mins(minutes.into()))),
         callbacks: callbacks::requested(call)?,
+        unused_minutes: minutes("meetingExpireIfNoUserJoinedInMinutes"),
+        empty_minutes: minutes("meetingExpireWhenLastUserLeftInMinutes"),
+        forbids_handouts: is_stored && is_disabled(call, "downloadPresentationOriginalFile"),
     })
 }
 
-fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> Result<(), Failure> {
+fn apply_locks(call: &Call, Opening { meeting, .. }: &mut Opening) -> Result<(), Failure> {
     // Platforms have no switch for this, because in BigBlueButton only presenters can.
     meeting.denied.insert(Permission::ShareScreen);
     meeting.denied.extend((!call.is_on("multiUserWhiteboardEnabled")?).then_some(Permission::Draw));
@@ -164,10 +202,21 @@ fn apply_locks(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> 
             meeting.private_chat = PrivateChat::Hosts;
         }
     }
-    for name in UNSUPPORTED {
-        settings.unsupported.extend(call.is_on(name)?.then(|| name.to_owned()));
+    Ok(())
+}
+
+fn report_unsupported(call: &Call, settings: &mut RoomSettings) -> Result<(), Failure> {
+    let mut names = Vec::new();
+    for (name, value) in UNSUPPORTED {
+        // A value that can't be read is reported too.
+        names.extend(call.flag(name).map_or(true, |sent| sent == Some(value)).then_some(name));
     }
-    settings.unsupported.extend(call.limit("meetingCameraCap")?.map(|_| "meetingCameraCap".to_owned()));
+    names.extend(call.limit("meetingCameraCap")?.map(|_| "meetingCameraCap"));
+    names.extend(UNUSED.into_iter().filter(|name| call.text(name).is_some_and(|text| text != "[]")));
+    // A meeting has one callback for its end.
+    let ended = call.text("meetingEndedURL").and_then(return_url);
+    names.extend(ended.filter(|url| settings.callbacks.iter().all(|one| one.1 != *url)).map(|_| "meetingEndedURL"));
+    settings.unsupported.splice(..0, names.into_iter().map(str::to_owned));
     Ok(())
 }
 
@@ -196,8 +245,13 @@ fn apply_recording(call: &Call, Opening { meeting, settings, .. }: &mut Opening)
     Ok(())
 }
 
+fn is_disabled(call: &Call, feature: &str) -> bool {
+    let lists = |name| call.items(name).any(|one| one == feature);
+    lists("disabledFeatures") && !lists("disabledFeaturesExclude")
+}
+
 fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening) -> Result<(), Failure> {
-    let mut disabled: Vec<&str> = call.items("disabledFeatures").collect();
+    let mut disabled: Vec<&str> = call.items("disabledFeatures").filter(|name| is_disabled(call, name)).collect();
     for (feature, name, off) in OLDER_SWITCHES {
         disabled.extend((call.flag(name)? == Some(off)).then_some(feature));
     }
@@ -218,21 +272,4 @@ fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening
     let fixed = FIXED_FEATURES.into_iter().filter(|name| is_off(name));
     settings.unsupported.extend(fixed.map(|name| format!("disabledFeatures={name}")));
     Ok(())
-}
-
-/// The text of the HTML in a message. Clients show the result as text, so this need not be a sanitiser.
-fn plain_text(html: &str) -> String {
-    let mut parts = html.split('<');
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let is_tag = part.starts_with(|first: char| first.is_ascii_alphabetic() || first == '/');
-        let pieces = part.split_once('>').filter(|_| is_tag).map_or(["<", part], |(tag, rest)| {
-            let ends_line = ["br", "/p", "/div", "/li"].contains(&tag.trim_end_matches([' ', '/']));
-            [if ends_line { "\n" } else { "" }, rest]
-        });
-        text.extend(pieces);
-    }
-    let text = text.trim().replace("&nbsp;", " ");
-    // Word by word, so that a bare ampersand leaves the other references readable.
-    text.split_inclusive(' ').map(|word| unescape(word).unwrap_or_else(|_| word.into())).collect()
 }

@@ -31,12 +31,24 @@ pub(super) async fn join(call: &Call, address: ClientAddress) -> Result<Response
     let taken = app.quotas.people.take(now, &call.checksum).transpose();
     let taken = taken.and_then(|_| app.quotas.joins.take(now, &format!("{} {address}", meeting.id)).transpose());
     taken.map_err(Problem::rate_limited)?;
-    let link = call.integration.link(app, &call.site, meeting.id, request).await?;
+    let mut link = call.integration.link(app, &call.site, meeting.id, request).await?;
+    if let Some(language) = language(call) {
+        link.url = link.url.replacen('#', &format!("?language={language}#"), 1);
+    }
     if redirects {
         return Ok((StatusCode::FOUND, [(LOCATION, link.url)]).into_response());
     }
     let xml = Xml::success().message("successfullyJoined", "Open the URL in a browser.");
     Ok(xml.text("meeting_id", meeting.id).text("user_id", link.participant_id).text("url", link.url).into_response())
+}
+
+/// The user's language in the platform, as a BCP 47 tag. Moodle has names such as `pt_br` and `de_du_kids`.
+fn language(call: &Call) -> Option<String> {
+    let name = call.text("userdata-bbb_override_default_locale")?;
+    let subtags = name.split(['_', '-']).take(2);
+    let is_valid =
+        |subtag: &&str| (2..=4).contains(&subtag.len()) && subtag.bytes().all(|one| one.is_ascii_alphabetic());
+    Some(subtags.take_while(is_valid).collect::<Vec<_>>().join("-")).filter(|tag| !tag.is_empty())
 }
 
 fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Failure> {

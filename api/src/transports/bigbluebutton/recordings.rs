@@ -4,10 +4,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use plenary_directory::model::{Meeting, MeetingId, Recording, RecordingAccess, RecordingStatus, Right};
+use plenary_directory::model::{Meeting, MeetingId, Recording, RecordingAccess, RecordingStatus};
 use plenary_directory::state::{
-    CallbackKind, Command, Need, PlatformCommand, PlatformMeeting, RecordingCommand, ShareCommand,
+    CallbackKind, Command, Need, PlatformCommand, PlatformMeeting, RecordingCommand, RecordingPatch, ShareCommand,
 };
+use plenary_input::text;
 use serde_json::{Value, json};
 
 use super::call::Call;
@@ -19,8 +20,12 @@ use crate::features::integrations::{Playback, preview_url};
 use crate::features::platforms::rooms;
 use crate::features::recordings::cuts::timeline_of_composite;
 use crate::features::recordings::media::index_of;
+use crate::features::recordings::routes::MAX_TITLE;
 use crate::features::recordings::subtitles::SUBTITLES;
 use crate::features::recordings::thumbnail::THUMBNAIL;
+
+/// The metadata in which Moodle and Greenlight store the name of a recording.
+const TITLES: [&str; 2] = ["bbb-recording-name", "name"];
 
 /// A recording of the caller's application that has ended and has not failed.
 struct Listed<'s> {
@@ -105,7 +110,7 @@ impl<'s> Listed<'s> {
 }
 
 fn allows_permanent_links(Call { state, integration, .. }: &Call) -> bool {
-    state.has_right(&integration.key.tenant, Some(&integration.key.user), Right::SharePublicly)
+    integration.allows_permanent_links(state)
 }
 
 pub(super) async fn list(call: Call) -> Result<Xml, Failure> {
@@ -192,7 +197,17 @@ pub(super) async fn update(call: &Call) -> Result<Xml, Failure> {
         let message = "your organisation's policy forbids permanent links to recordings: keep this one protected";
         return Err(Failure::new("protectionRequired", message));
     }
-    for Listed { recording: &Recording { meeting, .. }, .. } in recordings {
+    for Listed { recording: &Recording { meeting, id, .. }, origin, .. } in recordings {
+        // Moodle sends all metadata with each change, which must not undo a title that a host has given here.
+        let mut new =
+            metadata.iter().filter(|(name, value)| !origin.metadata.contains(&((*name).clone(), (*value).clone())));
+        let title = new.find(|(name, _)| TITLES.contains(&name.as_str())).filter(|_| call.state.cluster_version() >= 6);
+        if let Some((_, title)) = title {
+            let title = Some(text::line(title).chars().take(MAX_TITLE).collect());
+            let patch = RecordingPatch { title, ..RecordingPatch::default() };
+            call.propose(meeting, Command::Recording(RecordingCommand::Update { meeting, recording: id, patch }))
+                .await?;
+        }
         let command = PlatformCommand::UpdateRecording { meeting, metadata: metadata.clone(), is_protected };
         call.propose(meeting, Command::Platform(command)).await?;
     }

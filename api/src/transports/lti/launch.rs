@@ -9,7 +9,7 @@ use url::Url;
 
 use super::{LAUNCH_PATH, LOGIN_PATH, registration, room};
 use crate::app::App;
-use crate::auth::lti::{Launch, LaunchError, Login, LtiToken, PlatformKeys};
+use crate::auth::lti::{LaunchError, Login, LtiToken, PlatformKeys};
 use crate::client_address::ClientAddress;
 use crate::features::integrations::Integration;
 use crate::features::profiles::single_use::{EndedSessions, use_once};
@@ -29,8 +29,16 @@ pub(super) struct Started {
 
 #[derive(Serialize)]
 pub(super) struct Finished {
-    /// The bearer token for the room.
+    /// The bearer token for the room or the selection.
     token: String,
+    /// Present if the user is to choose what a new link leads to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    selection: Option<Proposal>,
+}
+
+#[derive(Serialize)]
+struct Proposal {
+    title: Option<String>,
 }
 
 /// `POST /lti/start`, with the fields of the platform's login request.
@@ -42,6 +50,10 @@ pub(super) async fn start(
 ) -> Result<ApiResponse<Started>, Problem> {
     count_anonymous(&app, client)?;
     let redirect_uri = site.link(&app, LAUNCH_PATH);
+    if field(&body, "openid_configuration").is_some() {
+        let message = "this URL does not register a platform: create a registration link in Admin › Integrations";
+        return Err(Problem::new(Code::SignInFailed, message));
+    }
     let (Some(issuer), Some(login_hint)) = (field(&body, "iss"), field(&body, "login_hint")) else {
         let message = format!(
             "this is not an LTI 1.3 login, which has `iss` and `login_hint`: ask your administrator to choose LTI 1.3 \
@@ -93,13 +105,20 @@ pub(super) async fn finish(
     Integration::new(&app, key, client)?;
     let web = app.settings.platform_client.as_deref().ok_or_else(Problem::internal)?;
     let claims = keys.signed_claims(web, platform, id_token, now).await?;
-    let launch = Launch::read(&claims, &login, platform, now)?;
-    // Each launch takes a row in the directory for some hours.
-    room::count(&app, &launch, &parts)?;
+    let mut token = LtiToken::read(&claims, &login, platform, now)?;
+    if let LtiToken::Launch(launch) = &token {
+        // Each launch takes a row in the directory for some hours.
+        room::count(&app, launch, &parts)?;
+    }
     let nonce = app.pseudonyms.of_session_label("lti", &login.nonce);
     let revision = use_once(&app, nonce, EndedSessions::default()).await?.ok_or(LaunchError::Replayed)?;
-    let launch = Launch { revision: Some(revision), ..launch };
-    Ok(ApiResponse::new(revision, Finished { token: app.tokens.issue_lti(LtiToken::Launch(launch), now)? }))
+    let mut selection = None;
+    match &mut token {
+        LtiToken::Launch(launch) => launch.revision = Some(revision),
+        LtiToken::Selection(asked) => selection = Some(Proposal { title: asked.title.take() }),
+        LtiToken::Login(_) => {}
+    }
+    Ok(ApiResponse::new(revision, Finished { token: app.tokens.issue_lti(token, now)?, selection }))
 }
 
 /// A field exactly as it was sent, since the platform expects its hints back unchanged.

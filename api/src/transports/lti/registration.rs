@@ -1,6 +1,6 @@
 //! Finds the registration of a platform among the API keys of all tenants.
 
-use plenary_directory::model::{ApiKey, KeyId, LtiRegistration, Platform};
+use plenary_directory::model::{ApiKey, KeyId, LtiRegistration};
 use plenary_directory::state::State;
 
 use crate::http::problem::{Code, Problem};
@@ -8,7 +8,7 @@ use crate::http::problem::{Code, Problem};
 pub(super) type Registered<'s> = (&'s ApiKey, &'s LtiRegistration);
 
 fn registered(key: &ApiKey) -> Option<Registered<'_>> {
-    if let Some(Platform::Lti(registration)) = &key.platform { Some((key, registration)) } else { None }
+    Some((key, key.lti().filter(|one| !one.is_pending())?))
 }
 
 /// The registration that one of this cluster's tokens names.
@@ -30,7 +30,7 @@ pub(super) fn find<'s>(
     let matches = |(_, one): &Registered<'_>| {
         one.issuer.trim_end_matches('/') == issuer.trim_end_matches('/')
             && client.is_none_or(|client| one.client_id == client)
-            && deployment.is_none_or(|deployment| one.deployment_ids.iter().any(|id| id == deployment))
+            && deployment.is_none_or(|deployment| one.has_deployment(deployment))
     };
     let found: Vec<_> = state.platform_keys().filter_map(registered).filter(matches).collect();
     let refusal = |cause: &str, fix: &str| {

@@ -44,6 +44,10 @@ pub(super) struct RoomView {
     /// Without one, the page asks for it.
     name: Option<String>,
     is_instructor: bool,
+    /// The roles that the platform has sent for somebody who can't start the meeting.
+    roles: Vec<String>,
+    /// Leads back to the course.
+    return_url: Option<String>,
     is_running: bool,
     /// The newest first.
     recordings: Vec<RecordingView>,
@@ -138,10 +142,15 @@ impl Visitor {
 pub(super) async fn read(app: App, site: Site, visitor: Visitor) -> ApiResponse<RoomView> {
     let mut recordings: Vec<_> = visitor.recordings().filter_map(|one| visitor.view(&app, &site, one)).collect();
     recordings.sort_by_key(|one| Reverse(one.started_at));
-    let Visitor { launch: Launch { room, title, name, is_instructor, .. }, integration, state, .. } = visitor;
+    let Visitor {
+        launch: Launch { room, title, name, is_instructor, roles, return_url, .. }, integration, state, ..
+    } = visitor;
     let (campus_id, is_running) =
         (integration.key.tenant.clone(), rooms::running(&state, &integration, &room).is_some());
-    ApiResponse::new(state.revision(), RoomView { campus_id, title, name, is_instructor, is_running, recordings })
+    ApiResponse::new(
+        state.revision(),
+        RoomView { campus_id, title, name, is_instructor, roles, return_url, is_running, recordings },
+    )
 }
 
 /// `GET /lti/running`. A whole lecture polls this, so it must stay cheap.

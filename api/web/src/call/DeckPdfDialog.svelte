@@ -3,8 +3,7 @@
   import { Slides } from '@plenary/client';
 
   import { CHAT } from '../features/chat/chat.svelte';
-  import { Attachments } from '../features/files/attachments.svelte';
-  import { FileMessage } from '../features/files/file-messages.svelte';
+  import { handOut } from '../features/chat/hand-out';
   import { mayHandOut } from '../features/slides/deck-actions';
   import PdfDialog from '../features/slides/PdfDialog.svelte';
   import { mayPresent } from '../features/whiteboards/decks';
@@ -15,10 +14,8 @@
   const { meeting, permissions, roster, whiteboards } = $derived(call);
   const deck = $derived(whiteboards.exported);
 
-  function handOut(file: File): void {
-    const attachments = new Attachments(call.chat.client.files);
-    attachments.add([file]);
-    void call.chat.uploading.send(new FileMessage('', {}, attachments));
+  function send(file: File): void {
+    handOut(call.chat, file);
     // The chat shows the progress of the upload.
     call.openPanel = CHAT;
   }
@@ -29,7 +26,7 @@
     slides={new Slides(meeting)}
     {deck}
     hasAll={mayPresent(deck, permissions, roster.selfId)}
-    onhandout={mayHandOut(call, deck) ? handOut : undefined}
+    onhandout={mayHandOut(call, deck) ? send : undefined}
     {onclose}
   />
 {/if}

@@ -5,7 +5,7 @@
 
   let { call }: { call: Call } = $props();
 
-  const { notices, recordings, roster, whiteboards } = $derived(call);
+  const { chat, notices, recordings, roster, whiteboards } = $derived(call);
   const parts = new OnDemand(() => import('../features/platforms/parts').then(withTexts));
   const RoomNotices = $derived(parts.module?.RoomNotices);
 
@@ -15,4 +15,4 @@
   });
 </script>
 
-{#if RoomNotices && call.isJoined}<RoomNotices {whiteboards} {recordings} {roster} {notices} />{/if}
+{#if RoomNotices && call.isJoined}<RoomNotices {whiteboards} {recordings} {roster} {notices} {chat} />{/if}

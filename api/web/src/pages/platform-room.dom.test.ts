@@ -62,7 +62,7 @@ it('shows the welcome message as text', async () => {
 it('tells a host what has not worked, but not again after a reload', async () => {
   const documents = [{ ...SENT, status: 'failed', error: 'the platform answered 404' }];
   const call = await joinRoom('host', { welcome: 'Hello', unsupported: ['webcamsOnlyForModerator'], documents });
-  await shows('platform-unsupported', 'webcamsOnlyForModerator');
+  await shows('platform-unsupported', "showing attendees' cameras only to hosts");
   await click('dismiss-platform');
   await shows('platform-failed', "Heat.pdf couldn't be added");
   await shows('platform-failed', 'the platform answered 404');

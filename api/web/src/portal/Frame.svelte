@@ -11,10 +11,11 @@
   interface Props {
     section?: Section;
     title: string;
+    isOfPlatform?: boolean;
     children: Snippet;
   }
 
-  let { section, title, children }: Props = $props();
+  let { section, title, isOfPlatform = false, children }: Props = $props();
 
   let session = $state.raw<Session | undefined>();
   let isVisitor = $state(false);
@@ -23,7 +24,8 @@
     // The browser's account may be another person's, and signing in would not change what the page shows.
     if (linkSession) return;
     session = (await knownSession().catch(ignoreFailedRequest)) ?? undefined;
-    isVisitor = session === undefined;
+    // The users of a learning platform have no account here.
+    isVisitor = session === undefined && !isOfPlatform;
   });
 </script>
 

@@ -45,9 +45,10 @@ export function chosenLanguage(ofAccount: string): string {
   return tag === '' ? '' : chooseLanguage([tag, ...navigator.languages]);
 }
 
-/** Loads the language that the user chose, or else the one that the browser prefers. */
+/** Loads the language that the user chose, or else the one that the link names or the browser prefers. */
 export async function loadTranslation(): Promise<void> {
-  const language = chosenLanguage(loadPrefs().language) || chooseLanguage(navigator.languages);
+  const ofLink = new URLSearchParams(location.search).getAll('language');
+  const language = chosenLanguage(loadPrefs().language) || chooseLanguage([...ofLink, ...navigator.languages]);
   const file = fileOf(language);
   const hasPortal = needsPortal(location.pathname, loadPrefs().account !== '');
   try {

@@ -1,7 +1,7 @@
 // The API keys of a tenant.
 import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
-import type { CreatedApiKey, ListedApiKey } from '../../rest/generated';
+import type { CreatedApiKey, ListedApiKey, LtiRegistration, LtiRole } from '../../rest/generated';
 import { type PageQuery, readPage } from '../../rest/lists';
 
 export interface ApiKeyDraft {
@@ -17,9 +17,10 @@ export interface ApiKeyDraft {
   platform?: 'bigbluebutton' | 'lti' | undefined;
   /** For BigBlueButton. If false, only moderators and viewers with `guest=false` skip the waiting room. */
   trust_user_ids?: boolean | undefined;
-  lti?:
-    | { issuer: string; client_id: string; deployment_ids: string[]; authorization_url: string; jwks_url: string }
-    | undefined;
+  /** For BigBlueButton. Its links to published recordings keep playing, even if the policy forbids public links. */
+  lasting_links?: boolean | undefined;
+  /** With `dynamic`, the key's secret is the URL with which the platform registers itself. */
+  lti?: LtiRegistration | { dynamic: true; host_roles?: LtiRole[] } | undefined;
 }
 
 /** For administrators. Every method throws an `ApiError` when the server refuses. */

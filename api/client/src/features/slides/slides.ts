@@ -37,7 +37,7 @@ const TURN_REPETITIONS = 40;
 const TEMPORARY = ['CONNECTION_LOST', 'NOT_JOINED', 'NO_QUORUM'];
 
 /** The parts of a `Meeting` that slides need. */
-interface Access extends Pick<Meeting, 'download' | 'phase' | 'request'> {
+interface Access extends Pick<Meeting, 'download' | 'exchange' | 'phase' | 'request'> {
   rest(method: Method, path: string, body?: object, options?: RequestOptions): Promise<Untyped>;
 }
 
@@ -64,6 +64,7 @@ export class Slides {
           () => method === 'PUT',
         ),
       download: (path) => api.download(meeting, path),
+      exchange: (path, file) => api.exchange(meeting, path, file),
       request: () => Promise.reject(new PlenaryError('NOT_JOINED', 'join the meeting first')),
     });
   }
@@ -95,6 +96,21 @@ export class Slides {
         await wait(error.retryAfterMs ?? RATE_LIMIT_MS);
       }
     }
+  }
+
+  /** The size in bytes up to which the server converts office documents. `undefined` if it converts none. */
+  async conversionLimit(): Promise<number | undefined> {
+    return ((await this.#meeting.rest('GET', 'slide-conversion'))['max_bytes'] as number | null) ?? undefined;
+  }
+
+  /** Converts a presentation or a text of PowerPoint, Word or LibreOffice, which can take over a minute. */
+  async convert(document: Blob): Promise<{ pdf: Blob; replacedFonts: string[] }> {
+    const response = await this.#meeting.exchange('slide-conversion', document);
+    const fonts = response.headers.get('plenary-replaced-fonts')?.match(/[^,]+/gu) ?? [];
+    const pdf = await response.blob().catch(() => {
+      throw new ApiError(0, 'UNREACHABLE', 'the connection was lost during the download');
+    });
+    return { pdf, replacedFonts: fonts.map(decodeURIComponent) };
   }
 
   /** Shows a deck to everybody in our room: at `page`, or else where it was left. */

@@ -80,13 +80,13 @@ fn attendee(state: &State, origin: &PlatformMeeting, one: &Participant) -> Optio
     });
     if state.shows_engagement(&origin.tenant) {
         let votes = state.polls(one.meeting).filter(|poll| !poll.content.is_anonymous && state.has_voted(poll, one.id));
-        // Plenary stores neither turns of speech nor separate counts of hands and reactions.
+        // Plenary does not store turns of speech.
         attendee["engagement"] = json!({
             "chats": one.activity.messages,
             "poll_votes": votes.count(),
             "talks": u8::from(one.activity.microphone > 0),
-            "raisehand": 0,
-            "emojis": 0,
+            "raisehand": one.activity.hands,
+            "emojis": one.activity.reactions,
         });
     }
     Some(attendee)

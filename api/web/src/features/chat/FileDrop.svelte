@@ -15,8 +15,8 @@
 
   let { chat, permissions, onslides }: Props = $props();
 
-  /** Only PDF can be presented. For the other formats, the user is told how to convert them. */
-  const SLIDES = /\.(?:pdf|pptx?|odp|key)$/iu;
+  /** For a format that can't be presented here, the user is told how to convert it. */
+  const SLIDES = /\.(?:pdf|pp[st]x?|od[pt]|key|docx?|png|jpe?g|webp)$/iu;
   /** A drag counts as ended after this long without `dragover`, as browsers don't always report its end. */
   const GONE_MS = 600;
 

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The page `/lti`: the meeting and the recordings of a link in a course.
+  // The meeting and the recordings of a link in a course.
   import { onMount } from 'svelte';
 
   import Loading from '../../portal/Loading.svelte';
@@ -72,6 +72,12 @@
           <p class="quiet" role="status" data-testid="lti-status">
             {room.is_running ? words.running : room.is_instructor ? words.notStarted : words.waiting}
           </p>
+          {#if !room.is_running && room.roles?.length}
+            <details class="small-print">
+              <summary>{words.teaches}</summary>
+              <p class="break-anywhere" data-testid="lti-roles">{words.roles(room.roles.join(', '))}</p>
+            </details>
+          {/if}
           {#if room.name === null}
             <label class="field">
               <span>{text.profile.name}</span>
@@ -91,6 +97,7 @@
           {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
         </form>
         <RoomRecordings {room} onchange={() => refresh()} />
+        {#if room.return_url}<p><a href={room.return_url} data-testid="lti-course">{words.toCourse}</a></p>{/if}
       {/if}
     </main>
     <LegalLinks />

@@ -10,6 +10,17 @@ export const ltiText = translated('lti', {
   running: 'The meeting has started.',
   notStarted: "The meeting hasn't started. Learners can join once you start it.",
   waiting: "The meeting hasn't started. You can join here as soon as an instructor starts it.",
+  teaches: 'Do you teach this course?',
+  roles: (roles: string) =>
+    `Your platform has sent these roles: ${roles}. Ask your administrator to let one of them host.`,
+  toCourse: 'Back to the course',
+  selection: {
+    heading: 'Add a meeting to your course',
+    title: 'Title',
+    own: 'A room of its own, with its own recordings',
+    shared: "The course's room, which all links with this choice share",
+    add: 'Add',
+  },
   start: 'Start meeting',
   join: 'Join',
   recordings: 'Recordings',

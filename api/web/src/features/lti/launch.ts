@@ -2,7 +2,7 @@
 import { ApiError } from '@plenary/client';
 
 import { ROOT } from '../../rest/link';
-import { inTab } from '../../storage/store';
+import { inTab, isFramed } from '../../storage/store';
 
 export interface RoomRecording {
   id: string;
@@ -19,6 +19,9 @@ export interface Room {
   title: string | null;
   name: string | null;
   is_instructor: boolean;
+  /** The roles that the platform has sent, unless the user is an instructor. */
+  roles?: string[];
+  return_url?: string | null;
   is_running: boolean;
   recordings: RoomRecording[];
 }
@@ -29,9 +32,33 @@ const TOKEN = 'plenary.lti';
 const RESPONSE = 'plenary.lti-response';
 const TIMEOUT_MS = 30_000;
 
+interface Finished {
+  token?: string;
+  selection?: { title: string | null };
+}
+
+/**
+ * A frame may have no storage, and else shares it with the page's other frames. So it keeps a launch in progress in its
+ * name, which outlasts the way to the platform and back, and a finished one in its history entry.
+ */
+const IN_NAME = '|plenary.lti|';
+const inName = (): (string | undefined)[] => window.name.split(IN_NAME)[1]?.split('|') ?? [];
+const finished = (): Finished => (history.state as Finished | null) ?? {};
+
+export const launchToken = (): string => (isFramed ? (inName()[0] ?? finished().token) : inTab.get(TOKEN)) ?? '';
+
+/** Keeps the token of a launch in progress, and drops any earlier response. */
+function keep(token: string | undefined): void {
+  if (isFramed) window.name = `${window.name.split(IN_NAME)[0] ?? ''}${token === undefined ? '' : IN_NAME + token}`;
+  else {
+    inTab.set(TOKEN, token);
+    inTab.set(RESPONSE, undefined);
+  }
+}
+
 async function request<Data>(name: string, fields?: string | Record<string, string>): Promise<Data> {
   const response = await fetch(`${ROOT}lti/${name}`, {
-    headers: { authorization: `Bearer ${inTab.get(TOKEN) ?? ''}` },
+    headers: { authorization: `Bearer ${launchToken()}` },
     signal: AbortSignal.timeout(TIMEOUT_MS),
     ...(fields !== undefined && { method: 'POST', body: new URLSearchParams(fields) }),
   }).catch(() => undefined);
@@ -51,20 +78,34 @@ export function isRefusal(error: unknown): error is ApiError {
 /** Answers a platform's login request. Returns the URL at which the platform continues. */
 export async function startLaunch(query: string): Promise<string> {
   // The previous launch may be somebody else's, and must not outlive a refusal of this one.
-  inTab.set(TOKEN, undefined);
+  keep(undefined);
   const { url, token } = await request<{ url: string; token: string }>('start', query);
-  inTab.set(TOKEN, token);
+  keep(token);
   return url;
 }
 
-/** Reads the tab's room. If the platform has just responded, this finishes the launch first. */
-export async function readRoom(): Promise<Room> {
-  const response = inTab.get(RESPONSE);
-  if (response !== undefined) {
-    inTab.set(TOKEN, (await request<{ token: string }>('finish', response)).token);
-    inTab.set(RESPONSE, undefined);
-  }
+/** Finishes the launch if the platform has just responded. Returns a selection if the user is to choose a link. */
+export async function finishLaunch(): Promise<{ title: string | null } | undefined> {
+  const response = isFramed ? inName()[1] : inTab.get(RESPONSE);
+  if (response === undefined) return finished().selection;
+  // A frame has finished the launch for the window that it has opened.
+  const handed = new URLSearchParams(response).get('token');
+  const { token, selection } =
+    handed === null
+      ? await request<{ token: string; selection?: { title: string | null } }>('finish', response)
+      : { token: handed };
+  history.replaceState({ selection, ...(isFramed && { token }) }, '');
+  keep(isFramed ? undefined : token);
+  return selection;
+}
+
+export function readRoom(): Promise<Room> {
   return request('room');
+}
+
+/** The form that tells the platform of a new link. */
+export function select(title: string, isShared: boolean): Promise<{ url: string; jwt: string }> {
+  return request('select', { title, shared: String(isShared) });
 }
 
 export function readRunning(): Promise<Pick<Room, 'is_running'>> {

@@ -20,17 +20,19 @@
 
   const PATHS = {
     bigbluebutton: { 'bigbluebutton/': words.bigbluebutton.url },
-    lti: { 'lti/login': words.lti.login, 'lti/launch': words.lti.launch },
+    lti: { 'lti/login': words.lti.login, 'lti/launch': words.lti.launch, 'lti/keys': words.lti.keys },
   };
   const columns = [keysText.name, keysText.application, keysText.created, ''];
   const { title, intro } = $derived(words[platform]);
   const client = $derived(new ApiKeys(api));
   const keys = $derived(apiKeyList(client, platform));
 
+  const roleName = (role: string): string => (words.lti.roles as Partial<Record<string, string>>)[role] ?? role;
+
   async function save(draft: ApiKeyDraft): Promise<void> {
     await keys.add(client.create(draft));
-    // A registration has no secret that would take the focus.
-    if (platform === 'lti') keys.closeForm();
+    // A registration by hand has no secret that would take the focus.
+    if (keys.created?.key === '') keys.closeForm();
   }
 </script>
 
@@ -59,10 +61,14 @@
   {#if keys.created?.key}
     {#key keys.created}
       <NewSecret
-        label={words.bigbluebutton.secret(keys.created.name)}
-        hint={words.bigbluebutton.secretHint}
+        label={(platform === 'lti' ? words.lti.link : words.bigbluebutton.secret)(keys.created.name)}
+        hint={platform === 'lti' ? words.lti.linkHint : words.bigbluebutton.secretHint}
         secret={keys.created.key}
-        ondone={() => keys.hideSecret()}
+        ondone={() => {
+          keys.hideSecret();
+          // The platform has probably registered itself meanwhile.
+          if (platform === 'lti') void keys.list.reload();
+        }}
       />
     {/key}
   {/if}
@@ -77,10 +83,14 @@
           <span class="badge danger">{keysText.expired}</span>
         {/if}
         {#if key.trust_user_ids === false}<br /><span class="small-print">{words.bigbluebutton.doubts}</span>{/if}
+        {#if key.lasting_links}<br /><span class="small-print">{words.bigbluebutton.lasting}</span>{/if}
         {#if key.lti}
           <br /><bdi class="small-print break-anywhere">
-            {[key.lti.issuer, key.lti.client_id, key.lti.deployment_ids.join(', ')].join(' · ')}
+            {key.lti.issuer === ''
+              ? words.lti.pending
+              : [key.lti.issuer, key.lti.client_id, key.lti.deployment_ids.join(', ')].join(' · ')}
           </bdi>
+          <br /><span class="small-print">{(key.lti.host_roles ?? ['instructor']).map(roleName).join(' · ')}</span>
         {/if}
       </td>
       <td><code class="break-anywhere">{key.application}</code></td>

@@ -16,11 +16,19 @@
 
   let application = $state('');
   let trustsUserIds = $state(true);
+  let hasLastingLinks = $state(false);
+  let isDynamic = $state(true);
+  const ROLES = Object.keys(words.lti.roles) as (keyof typeof words.lti.roles)[];
+  let hosts = $state<typeof ROLES>(['instructor', 'institution_instructor']);
+  /** Unless they were changed, the server chooses the roles, so that a replacement keeps its own. */
+  let hasChosen = $state(false);
+  const chosenHosts = $derived(hasChosen ? { host_roles: hosts } : {});
   const lti = $state({ issuer: '', client_id: '', deployment_ids: '', authorization_url: '', jwks_url: '' });
 
   /** Pasted values often end in a space, and launches must match them exactly. Browsers trim the fields for URLs. */
   const registration = (): ApiKeyDraft['lti'] => ({
     ...lti,
+    ...chosenHosts,
     issuer: lti.issuer.trim(),
     client_id: lti.client_id.trim(),
     deployment_ids: lti.deployment_ids.match(/[^\s,]+/gu) ?? [],
@@ -31,7 +39,8 @@
       name,
       application,
       platform,
-      lti: platform === 'lti' ? registration() : undefined,
+      lti: platform !== 'lti' ? undefined : isDynamic ? { dynamic: true, ...chosenHosts } : registration(),
+      lasting_links: hasLastingLinks || undefined,
       trust_user_ids: trustsUserIds ? undefined : false,
     });
 </script>
@@ -51,16 +60,49 @@
   </label>
 {/snippet}
 
-<KeyForm kind={platform} submit={words[platform].create} onsave={save} {oncancel}>
+<KeyForm
+  kind={platform}
+  submit={platform === 'lti' && isDynamic ? words.lti.createLink : words[platform].create}
+  onsave={save}
+  {oncancel}
+>
   <ApplicationField kind={platform} required bind:value={application} />
   {#if platform === 'lti'}
-    {@render field('issuer')}
-    <div class="form-row">{@render field('client_id')}{@render field('deployment_ids')}</div>
-    <div class="form-row">{@render field('authorization_url', 'url')}{@render field('jwks_url', 'url')}</div>
+    <label class="control-label">
+      <input type="checkbox" data-testid="lti-dynamic" bind:checked={isDynamic} />{words.lti.dynamic}
+    </label>
+    {#if !isDynamic}
+      {@render field('issuer')}
+      <div class="form-row">{@render field('client_id')}{@render field('deployment_ids')}</div>
+      <div class="form-row">{@render field('authorization_url', 'url')}{@render field('jwks_url', 'url')}</div>
+    {/if}
+    <div class="tight-stack" role="group" aria-labelledby="lti-hosts">
+      <strong id="lti-hosts">{words.lti.hosts}</strong>
+      {#each ROLES as role (role)}
+        <label class="control-label">
+          <input
+            type="checkbox"
+            value={role}
+            data-testid="lti-{role}"
+            bind:group={hosts}
+            onchange={() => (hasChosen = true)}
+          />{words.lti.roles[role]}
+        </label>
+      {/each}
+    </div>
   {:else}
     <label class="control-label">
       <input type="checkbox" data-testid="trust-user-ids" bind:checked={trustsUserIds} />{words.bigbluebutton.trust}
     </label>
+    <label class="control-label">
+      <input
+        type="checkbox"
+        aria-describedby="lasting-hint"
+        data-testid="lasting-links"
+        bind:checked={hasLastingLinks}
+      />{words.bigbluebutton.lasting}
+    </label>
+    <p class="field-hint" id="lasting-hint">{words.bigbluebutton.lastingHint}</p>
     <p>{words.bigbluebutton.switching}</p>
   {/if}
 </KeyForm>

@@ -8,25 +8,29 @@
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { Notices } from '../../ui/notices.svelte';
+  import type { ChatState } from '../chat/chat.svelte';
+  import { handOut } from '../chat/hand-out';
   import MessageText from '../chat/MessageText.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import type { RecordingState } from '../recordings/recordings.svelte';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import { platformRoomText as words } from './en-live';
   import { PlatformRoom } from './room.svelte';
+  import { describeSettings } from './settings';
 
   interface Props {
     whiteboards: WhiteboardState;
     recordings: RecordingState;
     roster: Roster;
     notices: Notices;
+    chat: ChatState;
   }
 
   const props: Props = $props();
   // These never change during a call.
   // svelte-ignore state_referenced_locally
-  const { whiteboards, recordings, roster, notices } = props;
-  const room = new PlatformRoom(whiteboards, notices);
+  const { whiteboards, recordings, roster, notices, chat } = props;
+  const room = new PlatformRoom(whiteboards, notices, (file) => handOut(chat, file));
   const storageKey = `plenary.dismissed.${whiteboards.meeting.id}`;
   let dismissed = $state.raw(inTab.get(storageKey)?.split(' ') ?? []);
 
@@ -69,7 +73,7 @@
   {#if unsupported.length > 0 && !dismissed.includes('unsupported')}
     <div class="banner" data-testid="platform-unsupported">
       <Icon name="warning" size={20} />
-      <p><strong>{words.unsupported}</strong> <bdi>{unsupported.join(', ')}</bdi></p>
+      <p><strong>{words.unsupported}</strong> {describeSettings(unsupported)}</p>
       {@render dismissal('unsupported')}
     </div>
   {:else if failed}

@@ -16,7 +16,7 @@ beforeEach(() => {
 it('shows the URLs before any platform exists, and lists no ordinary key', async () => {
   for (const card of ['bigbluebutton', 'lti']) await shows(card, 'No platforms yet');
   expect(textsOf('bigbluebutton-url')).toEqual([`${location.origin}/bigbluebutton/`]);
-  expect(textsOf('lti-url')).toEqual([`${location.origin}/lti/login`, `${location.origin}/lti/launch`]);
+  expect(textsOf('lti-url')).toEqual(['login', 'launch', 'keys'].map((name) => `${location.origin}/lti/${name}`));
 });
 
 it('shows a new BigBlueButton secret until it is revoked', async () => {
@@ -40,8 +40,8 @@ it('can send all viewers of a BigBlueButton platform to the waiting room', async
   const created = { ...KEY, id: 'key_2', platform: 'bigbluebutton', trust_user_ids: false };
   server.respond('POST /api/keys', { ...created, key: 'the secret' });
   server.respond('GET /api/keys', [created]);
-  await click('trust-user-ids', 'save-bigbluebutton');
-  expect(await server.received('POST /api/keys')).toMatchObject({ trust_user_ids: false });
+  await click('trust-user-ids', 'lasting-links', 'save-bigbluebutton');
+  expect(await server.received('POST /api/keys')).toMatchObject({ trust_user_ids: false, lasting_links: true });
   await screen.findByText("A user ID doesn't skip the waiting room");
 });
 
@@ -53,9 +53,10 @@ it('registers an LTI platform from pasted values, and shows no secret', async ()
     deployment_ids: ['1', '2:b'],
     authorization_url: `${issuer}/auth`,
     jwks_url: `${issuer}/keys`,
+    host_roles: ['instructor'],
   };
   const draft = { name: 'Open edX', application: 'edx', platform: 'lti', lti };
-  await click('add-lti');
+  await click('add-lti', 'lti-dynamic', 'lti-institution_instructor');
   await fill({
     'lti-name': 'Open edX',
     'lti-application': 'edx',
@@ -72,6 +73,18 @@ it('registers an LTI platform from pasted values, and shows no secret', async ()
   await shows('lti-keys', `${issuer} · tool · 1, 2:b`);
   await hasFocus('add-lti');
   expect(textsOf('secret')).toEqual([]);
+});
+
+it('shows the link with which an LTI platform registers itself', async () => {
+  await click('add-lti');
+  await fill({ 'lti-name': 'Moodle', 'lti-application': 'moodle' });
+  const created = { ...KEY, platform: 'lti', lti: { issuer: '', host_roles: ['instructor'] } };
+  server.respond('POST /api/keys', { ...created, key: 'the link' });
+  server.respond('GET /api/keys', [created]);
+  await click('save-lti');
+  expect(await server.received('POST /api/keys')).toMatchObject({ lti: { dynamic: true } });
+  expect(await valueOf('secret')).toBe('the link');
+  await shows('lti-keys', "hasn't used its link");
 });
 
 it("adds and removes an origin, and keeps another administrator's changes", async () => {

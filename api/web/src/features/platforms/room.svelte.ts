@@ -1,10 +1,10 @@
-// What a learning platform has sent for its room. No node parses a PDF, so a host's browser turns them into decks.
+// What a learning platform has sent for its room. A host's browser turns its documents into decks.
 import { type ResponseData, Slides } from '@plenary/client';
 import { SvelteMap } from 'svelte/reactivity';
 
 import { callErrorMessage } from '../../rest/errors';
 import type { Notices } from '../../ui/notices.svelte';
-import { importPdf, imports } from '../slides/import.svelte';
+import { fontNotice, importSlides, imports } from '../slides/import.svelte';
 import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
 import { platformRoomText } from './en-live';
 
@@ -30,6 +30,8 @@ export class PlatformRoom {
   constructor(
     private readonly whiteboards: WhiteboardState,
     private readonly notices: Notices,
+    /** Sends a file in the chat. */
+    private readonly handOut: (file: File) => void,
   ) {}
 
   /** Loads the details, and keeps them current for a host. Returns a function that stops. */
@@ -74,18 +76,20 @@ export class PlatformRoom {
   }
 
   /** Resolves to the import's error message, which is empty after a success. */
-  async #import({ id, name, deck }: SentDocument): Promise<string> {
+  async #import({ id, name, deck, downloadable }: SentDocument): Promise<string> {
     const { meeting } = this.whiteboards;
     const slides = new Slides(meeting);
     const file = new File([await meeting.download(`platform/documents/${id}`)], name);
     const create = (name: string): Promise<string> =>
       meeting.rest('PUT', `platform/documents/${id}/deck`, { name }).then(() => deck);
     const announce = (): void => this.notices.show({ key: 'slides', title: platformRoomText.added, text: name });
-    const { error } = await importPdf(meeting.id, file, {
-      slides: { create, add: slides.add.bind(slides) },
+    const { error } = await importSlides(meeting.id, [file], {
+      slides: Object.assign(slides, { create }),
+      onFonts: (fonts) => this.notices.show(fontNotice(fonts)),
       decks: this.whiteboards.list.filter((one) => one.id === deck),
       onFirstPage: () => (this.#opensClass(deck) ? void slides.show(deck).catch(announce) : announce()),
     });
+    if (error === '' && downloadable) this.handOut(file);
     return error;
   }
 

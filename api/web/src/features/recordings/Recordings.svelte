@@ -29,6 +29,8 @@
   const { meeting, recording } = props;
 
   const shareToken = shareTokenIn(location.hash);
+  /** A learning platform's link is a signed token, unlike the secret of a share. */
+  const isOfPlatform = shareToken?.startsWith('share_eyJ') === true;
   const entry = new Entry(meeting);
   // `Entry` removes the fragment. A share's link isn't personal, and must survive copying and bookmarking.
   if (shareToken !== undefined) history.replaceState(history.state, '', `#share=${shareToken}`);
@@ -88,7 +90,7 @@
 {#if entry.step === 'choosing' && !isReady}
   <ChoosePerson {entry} otherLabel={returningText.other} />
 {:else}
-  <Frame title={words.title}>
+  <Frame title={words.title} {isOfPlatform}>
     {#if entry.step === 'missing'}
       <PageHeader title={text.errors.MEETING_NOT_FOUND} />
       <div><ExitLink /></div>

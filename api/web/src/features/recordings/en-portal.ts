@@ -24,7 +24,8 @@ export const sharesText = translated('shares', {
   saved: 'Saved.',
   hostsOnly: 'Hosts only',
   linkExpired: 'This link has expired',
-  linkExpiredHint: 'Open the recording again from your course.',
+  linkExpiredHint:
+    'Open the recording again from your course. If it was imported from another course, ask your administrator to let links to recordings keep playing.',
   audienceAccess: 'What they can do',
   who: 'Who else can play it',
   audiences: {

@@ -1,5 +1,5 @@
 <script lang="ts">
-  // The decks of a meeting, and the progress of adding one. It takes a file by its button, or by a drop.
+  // The decks of a meeting, and the progress of adding one. It takes files by its button, or by a drop.
   import { SLIDE_LIMITS, type WhiteboardInfo } from '@plenary/client';
   import type { Snippet } from 'svelte';
 
@@ -8,14 +8,15 @@
   import { hasFiles } from '../files/dropped-files';
   import { dayOf } from '../../ui/planned-dates';
   import type { SlideImport } from './import.svelte';
-  import { PDF_MEGABYTES } from './refusal';
+  import { ACCEPTED } from './open-files';
+  import { FILE_MEGABYTES } from './refusal';
   import { slideTexts } from './texts.svelte';
 
   interface Props {
     decks: readonly WhiteboardInfo[];
     latest: SlideImport | undefined;
     /** Absent if the user may not add slides. */
-    onfile: ((file: File) => void) | undefined;
+    onfile: ((files: File[]) => void) | undefined;
     /** The buttons of a deck, given the number of its stored pages. */
     actions: Snippet<[WhiteboardInfo, number]>;
   }
@@ -27,8 +28,7 @@
   let input: HTMLInputElement | undefined = $state();
 
   function take(files: FileList | null | undefined): void {
-    const file = files?.[0];
-    if (file !== undefined && !isBusy) onfile?.(file);
+    if (files && files.length > 0 && !isBusy) onfile?.([...files]);
   }
 
   function onchange({ currentTarget: field }: { currentTarget: HTMLInputElement }): void {
@@ -79,6 +79,11 @@
   {:else if latest?.error}
     <p class="error-text" role="alert" data-testid="slides-error">{latest.error}</p>
   {/if}
+  {#if latest && latest.replacedFonts.length > 0}
+    <p class="break-anywhere" role="alert" data-testid="replaced-fonts">
+      {words.replacedFonts(latest.replacedFonts.join(', '))}
+    </p>
+  {/if}
   {#if onfile}
     <div>
       <button
@@ -90,9 +95,9 @@
       >
         <Icon name="plus" size={18} />{words.choose}
       </button>
-      <input type="file" accept=".pdf,application/pdf" hidden data-testid="slides-file" bind:this={input} {onchange} />
+      <input type="file" accept={ACCEPTED} multiple hidden data-testid="slides-file" bind:this={input} {onchange} />
     </div>
-    <p class="field-hint">{words.limits(SLIDE_LIMITS.pages, PDF_MEGABYTES)} {words.privacy}</p>
+    <p class="field-hint">{words.limits(SLIDE_LIMITS.pages, FILE_MEGABYTES)} {words.privacy}</p>
   {/if}
 </div>
 

@@ -6,7 +6,7 @@
   import { Requests } from '../../rest/requests.svelte';
   import ConfirmButton from '../../ui/ConfirmButton.svelte';
   import { whiteboardsText } from '../whiteboards/en';
-  import { importPdf, imports } from './import.svelte';
+  import { importSlides, imports } from './import.svelte';
   import PdfButton from './PdfButton.svelte';
   import SlideList from './SlideList.svelte';
 
@@ -26,10 +26,10 @@
   /** Each date shows the progress of its own import. */
   const key = $derived(date === undefined ? id : `${id} ${date}`);
 
-  async function add(file: File): Promise<void> {
+  async function add(files: File[]): Promise<void> {
     // An import outlives a dialog, and can't read its props afterwards.
     const [slides, plannedFor, refresh] = [Slides.of(api, id), date, onchange];
-    await importPdf(key, file, { slides, decks, plannedFor, onFirstPage: refresh });
+    await importSlides(key, files, { slides, decks, plannedFor, onFirstPage: refresh });
     refresh();
   }
 
@@ -40,7 +40,7 @@
 </script>
 
 <Card title={whiteboardsText.slides} testid="slides-card">
-  <SlideList {decks} latest={imports.get(key)} onfile={(file) => void add(file)}>
+  <SlideList {decks} latest={imports.get(key)} onfile={(files) => void add(files)}>
     {#snippet actions(deck, ready)}
       {#if ready > 0}<PdfButton slides={Slides.of(api, id)} {deck} hasAll />{/if}
       <ConfirmButton

@@ -15,7 +15,7 @@
   import { whiteboardsText } from '../whiteboards/en';
   import type { WhiteboardState } from '../whiteboards/whiteboards.svelte';
   import { deckActions } from './deck-actions';
-  import { importPdf, imports } from './import.svelte';
+  import { fontNotice, importSlides, imports } from './import.svelte';
   import SlideList from './SlideList.svelte';
   import { slideTexts } from './texts.svelte';
 
@@ -61,11 +61,20 @@
     }
   }
 
-  async function add(file: File, onFirstPage?: (deck: string) => void): Promise<void> {
+  async function add(files: File[], onFirstPage?: (deck: string) => void): Promise<void> {
     error = '';
     whiteboards.droppedSlides = undefined;
     const own = decks.filter((deck) => mayPresent(deck, permissions, roster.selfId));
-    const ended = await importPdf(meeting.id, file, { slides, decks: own, ...(onFirstPage && { onFirstPage }) });
+    // Presenting closes the dialog.
+    const onFonts = (fonts: string[]): void => {
+      if (onFirstPage || !isOpen) notices.show(fontNotice(fonts));
+    };
+    const ended = await importSlides(meeting.id, files, {
+      slides,
+      decks: own,
+      onFonts,
+      ...(onFirstPage && { onFirstPage }),
+    });
     if (ended.error !== '' && !isOpen)
       notices.show({ key: 'slides', title: slideTexts.slides.notAdded, text: ended.error, stays: true });
   }
@@ -96,7 +105,7 @@
             class="button"
             disabled={latest?.isRunning}
             data-testid="present-dropped"
-            onclick={() => void add(file, (deck) => void present(deck))}
+            onclick={() => void add([file], (deck) => void present(deck))}
           >
             {words.present}
           </button>
@@ -106,7 +115,7 @@
         </div>
       </div>
     {/if}
-    <SlideList {decks} {latest} onfile={mayAddSlides(permissions) ? (file) => void add(file) : undefined}>
+    <SlideList {decks} {latest} onfile={mayAddSlides(permissions) ? (files) => void add(files) : undefined}>
       {#snippet actions(deck, ready)}
         {#if ready > 0}
           <button

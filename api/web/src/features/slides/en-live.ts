@@ -2,9 +2,9 @@
 import { number } from '../../text/english';
 
 export const slidesText = {
-  choose: 'Choose a PDF',
+  choose: 'Choose a file',
   limits: (pages: number, megabytes: number) =>
-    `PDF, up to ${number(pages)} pages and ${number(megabytes)} MB. Animations, videos and links don't work.`,
+    `PDF, pictures or an office document, up to ${number(pages)} pages and ${number(megabytes)} MB. Animations, videos and links don't work.`,
   privacy: 'Attendees see a slide only after it has been shown.',
   none: 'There are no slides.',
   count: (pages: number) => (pages === 1 ? '1 slide' : `${number(pages)} slides`),
@@ -17,10 +17,12 @@ export const slidesText = {
   next: 'Next slide',
   goTo: 'Slide number',
   position: (page: number, pages: number) => `Slide ${number(page)} of ${number(pages)}`,
-  opening: 'Opening the PDF…',
+  opening: 'Opening the file…',
   progress: (page: number, pages: number) => `Preparing slide ${number(page)} of ${number(pages)}…`,
   incomplete: (ready: number, pages: number) =>
     `Slides added: ${number(ready)} of ${number(pages)}. Choose the file again to add the rest.`,
+  replacedFonts: (fonts: string) =>
+    `The server lacks these fonts, so the slides may look different: ${fonts}. To keep them, export the file as PDF.`,
   draw: 'Draw on the slide',
   pointer: 'Laser pointer',
   fitWidth: 'Fit to width',
@@ -50,12 +52,17 @@ export const slidesText = {
   },
 
   refusals: {
-    notPdf: 'Only PDF files can be presented. Export your slides as PDF, and try again.',
-    protected: 'This PDF needs a password. Save a copy without one, and try again.',
+    otherType: "This type of file can't be presented. Choose File › Export › PDF in its program, and add the PDF.",
+    noConverter:
+      "This server doesn't convert office documents. Choose File › Export › PDF in your program, and add the PDF.",
+    notConverted: "This file couldn't be converted. Choose File › Export › PDF in its program, and add the PDF.",
+    several: 'Choose one document at a time, or several pictures.',
+    badPicture: (name: string) => `The picture ${name} is damaged or too large. Save it again as PNG or JPEG.`,
+    protected: 'This file needs a password. Save a copy without one, and try again.',
     damaged: "This PDF can't be read. Export it again.",
-    tooLarge: (megabytes: number) => `This PDF is larger than ${number(megabytes)} MB. Compress it, or split it.`,
+    tooLarge: (megabytes: number) => `This file is larger than ${number(megabytes)} MB. Compress it, or split it.`,
     tooMany: (pages: number, limit: number) =>
-      `This PDF has ${number(pages)} pages, and the limit is ${number(limit)}. Split it.`,
+      `This file has ${number(pages)} pages, and the limit is ${number(limit)}. Split it.`,
     noRenderer:
       "This browser can't prepare slides. Check your internet connection, update the browser, or share your screen.",
   },

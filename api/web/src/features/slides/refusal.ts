@@ -4,18 +4,13 @@ import { SLIDE_LIMITS } from '@plenary/client';
 import { slideTexts } from './texts.svelte';
 
 /** The whole file is held in memory while it is rendered. */
-export const PDF_MEGABYTES = 100;
-
-/** Like other readers, pdf.js accepts a header that starts within this many bytes. */
-const HEADER_BYTES = 1024;
+export const FILE_MEGABYTES = 100;
 
 /** Its message is for the user. */
 export class Refusal extends Error {}
 
-export async function checkFile(file: Blob): Promise<void> {
-  const words = slideTexts.slides.refusals;
-  if (!(await file.slice(0, HEADER_BYTES).text()).includes('%PDF-')) throw new Refusal(words.notPdf);
-  if (file.size > PDF_MEGABYTES * 1_000_000) throw new Refusal(words.tooLarge(PDF_MEGABYTES));
+export function checkSize(file: Blob, bytes = FILE_MEGABYTES * 1_000_000): void {
+  if (file.size > bytes) throw new Refusal(slideTexts.slides.refusals.tooLarge(Math.floor(bytes / 1_000_000)));
 }
 
 export function checkPages(pages: number): void {

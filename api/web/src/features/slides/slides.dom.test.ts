@@ -32,7 +32,11 @@ describe('an import', () => {
     };
     const started = new SlideImport();
     const file = new File([`%PDF-${String(pages)}`], 'Heat.PDF');
-    await started.run(file, { slides, decks, onFirstPage: (deck) => log.push(`present ${deck}`) });
+    await started.run([file], {
+      slides: { ...slides, conversionLimit: vi.fn(), convert: vi.fn() },
+      decks,
+      onFirstPage: (deck) => log.push(`present ${deck}`),
+    });
     return { log, error: started.error, done: started.done };
   }
 

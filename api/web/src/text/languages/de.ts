@@ -1423,6 +1423,17 @@ export const portal: PortalTexts = {
     published: 'Für Lernende sichtbar',
     onlyInstructors: 'Nur für Lehrkräfte',
     onlyHosts: 'Nur Lehrkräfte, die im Meeting waren, können seine Aufzeichnung bearbeiten.',
+    teaches: 'Unterrichten Sie diesen Kurs?',
+    roles: (roles) =>
+      `Ihre Plattform hat diese Rollen gesendet: ${roles}. Bitten Sie Ihren Administrator, eine davon Meetings leiten zu lassen.`,
+    toCourse: 'Zurück zum Kurs',
+    selection: {
+      heading: 'Meeting zu Ihrem Kurs hinzufügen',
+      title: 'Titel',
+      own: 'Ein eigener Raum mit eigenen Aufzeichnungen',
+      shared: 'Der Raum des Kurses, den alle Links mit dieser Auswahl teilen',
+      add: 'Hinzufügen',
+    },
   },
   administration: {
     title: 'Verwaltung',
@@ -1542,6 +1553,7 @@ export const portal: PortalTexts = {
       'branding.': 'Branding',
       'key.': 'API-Schlüssel',
       'join_link.': 'Teilnahmelinks',
+      'platform.': 'Lernplattformen',
       'embedding.': 'Einbettung',
       'livekit_key.': 'LiveKit-Schlüssel',
       'agent.': 'Agenten',
@@ -1657,6 +1669,7 @@ export const portal: PortalTexts = {
       'key.create': 'API-Schlüssel erstellt',
       'key.revoke': 'API-Schlüssel widerrufen',
       'join_link.create': 'Teilnahmelink erstellt',
+      'platform.register': 'Lernplattform registriert',
       'embedding.update': 'Websites geändert, die Anrufe einbetten dürfen',
       'livekit_key.create': 'LiveKit-Schlüssel erstellt',
       'livekit_key.revoke': 'LiveKit-Schlüssel widerrufen',
@@ -1948,19 +1961,38 @@ export const portal: PortalTexts = {
       doubts: 'Eine Benutzer-ID überspringt den Warteraum nicht',
       switching:
         'Nach dem Wechsel zeigt die Plattform die Aufzeichnungen ihres bisherigen BigBlueButton-Servers nicht mehr an.',
+      lasting: 'Links zu veröffentlichten Aufzeichnungen bleiben gültig',
+      lastingHint:
+        'Moodle braucht das für importierte Aufzeichnungen. Wer einen solchen Link hat, kann sie unabhängig von der Richtlinie abspielen.',
     },
     lti: {
       title: 'LTI 1.3',
       intro:
-        'Für Blackboard, Brightspace und Open edX. Legen Sie dort zuerst ein Tool mit diesen URLs an. Fügen Sie die Plattform dann hier mit den Werten hinzu, die sie Ihnen anzeigt.',
+        'Moodle, Canvas und Brightspace registrieren sich selbst mit einem Link. Für Blackboard und Open edX legen Sie zuerst dort ein Tool mit diesen URLs an und dann hier die Plattform.',
       login: 'Anmelde-URL',
       launch: 'Start- und Weiterleitungs-URL',
       create: 'Registrieren',
       issuer: 'Aussteller (Plattform-ID)',
       client_id: 'Client-ID',
-      deployment_ids: 'Deployment-IDs, durch Kommas getrennt',
+      deployment_ids: 'Deployment-IDs, durch Kommas getrennt, oder * für alle',
       authorization_url: 'URL für Authentifizierungsanfragen',
       jwks_url: 'URL der öffentlichen Schlüssel (JWKS)',
+      keys: 'URL der öffentlichen Schlüssel dieser Website',
+      dynamic: 'Die Plattform registriert sich selbst mit einem Link',
+      createLink: 'Link erstellen',
+      link: (name) => `Registrierungslink für ${name}`,
+      linkHint:
+        'Tragen Sie diesen Link dort ein, wo die Plattform ein LTI-Advantage-Tool hinzufügt. Er gilt einmal und einen Tag lang.',
+      pending: 'Die Plattform hat ihren Link nicht verwendet',
+      hosts: 'Wer Meetings startet und leitet',
+      roles: {
+        instructor: 'Lehrkräfte',
+        teaching_assistant: 'Lehrassistenzen',
+        content_developer: 'Kursdesigner',
+        administrator: 'Kursadministratoren',
+        institution_instructor: 'Lehrkräfte der Einrichtung ohne Rolle im Kurs',
+        institution_administrator: 'Administratoren der Einrichtung ohne Rolle im Kurs',
+      },
     },
     origins: {
       title: 'Einbettung',
@@ -3304,7 +3336,8 @@ export const portal: PortalTexts = {
   },
   shares: {
     linkExpired: 'Dieser Link ist abgelaufen',
-    linkExpiredHint: 'Öffnen Sie die Aufzeichnung erneut in Ihrem Kurs.',
+    linkExpiredHint:
+      'Öffnen Sie die Aufzeichnung erneut in Ihrem Kurs. Wenn sie aus einem anderen Kurs importiert wurde, bitten Sie Ihren Administrator, Links zu Aufzeichnungen gültig bleiben zu lassen.',
     share: 'Teilen',
     shared: 'Geteilt',
     title: 'Aufzeichnung teilen',
@@ -3660,11 +3693,31 @@ export const live: LiveTexts = {
     failed: (name) => `${name} konnte nicht als Folien hinzugefügt werden.`,
     addYourself: 'Fügen Sie die Datei selbst als PDF hinzu.',
     retry: 'Erneut versuchen',
+    settings: {
+      record: 'Aufzeichnung',
+      recordingButton: 'Ausblenden der Aufzeichnungsschaltfläche',
+      recordingNotice: 'eigener Hinweis zur Aufzeichnung',
+      anonymousChat: 'Verbergen der Namen im aufgezeichneten Chat',
+      hiddenCameras: 'Kameras der Teilnehmer nur für Hosts',
+      cameraLimit: 'Begrenzung der Kameras',
+      hiddenDrawings: 'Verbergen der Zeiger oder Zeichnungen der Teilnehmer',
+      endWithoutHost: 'Beenden des Meetings ohne Host',
+      endReport: 'zweite Meldung des Meeting-Endes',
+      groups: 'eigene Gruppen für Gruppenräume',
+      notes: 'vorbereitete Notizen',
+      noPrivateChat: 'Abschalten privater Nachrichten',
+      plainChat: 'Abschalten von Antworten, Reaktionen oder Änderungen im Chat',
+      noCaptions: 'Abschalten der Untertitel',
+      noBackgrounds: 'Abschalten der Hintergründe',
+      noDownloads: 'Abschalten des Folien-Downloads',
+      noAttendance: 'Abschalten der Anwesenheit',
+      noPolls: 'Abschalten der Umfragen',
+    },
   },
   slides: {
-    choose: 'PDF auswählen',
+    choose: 'Datei auswählen',
     limits: (pages, megabytes) =>
-      `PDF, bis zu ${number(pages)} Seiten und ${number(megabytes)} MB. Animationen, Videos und Links funktionieren nicht.`,
+      `PDF, Bilder oder ein Office-Dokument, bis zu ${number(pages)} Seiten und ${number(megabytes)} MB. Animationen, Videos und Links funktionieren nicht.`,
     privacy: 'Teilnehmer sehen eine Folie erst, wenn sie gezeigt wurde.',
     none: 'Es gibt keine Folien.',
     count: (pages) => `${counted(pages, 'Folie', 'Folien')}`,
@@ -3677,7 +3730,7 @@ export const live: LiveTexts = {
     next: 'Nächste Folie',
     goTo: 'Foliennummer',
     position: (page, pages) => `Folie ${number(page)} von ${number(pages)}`,
-    opening: 'PDF wird geöffnet…',
+    opening: 'Datei wird geöffnet…',
     progress: (page, pages) => `Folie ${number(page)} von ${number(pages)} wird vorbereitet…`,
     incomplete: (ready, pages) =>
       `Hinzugefügte Folien: ${number(ready)} von ${number(pages)}. Wählen Sie die Datei erneut aus, um den Rest hinzuzufügen.`,
@@ -3689,17 +3742,23 @@ export const live: LiveTexts = {
     notTurned: 'Die Folie wurde nicht gewechselt',
     notAdded: 'Nicht alle Folien wurden hinzugefügt',
     refusals: {
-      notPdf:
-        'Nur PDF-Dateien können präsentiert werden. Exportieren Sie Ihre Folien als PDF und versuchen Sie es erneut.',
       protected:
-        'Dieses PDF erfordert ein Passwort. Speichern Sie eine Kopie ohne Passwort und versuchen Sie es erneut.',
+        'Diese Datei erfordert ein Passwort. Speichern Sie eine Kopie ohne Passwort und versuchen Sie es erneut.',
       damaged: 'Dieses PDF kann nicht gelesen werden. Exportieren Sie es erneut.',
       tooLarge: (megabytes) =>
-        `Dieses PDF ist größer als ${number(megabytes)} MB. Komprimieren Sie es oder teilen Sie es auf.`,
+        `Diese Datei ist größer als ${number(megabytes)} MB. Komprimieren Sie sie oder teilen Sie sie auf.`,
       tooMany: (pages, limit) =>
-        `Dieses PDF hat ${number(pages)} Seiten, erlaubt sind ${number(limit)}. Teilen Sie es auf.`,
+        `Diese Datei hat ${number(pages)} Seiten, erlaubt sind ${number(limit)}. Teilen Sie sie auf.`,
       noRenderer:
         'Dieser Browser kann keine Folien vorbereiten. Prüfen Sie Ihre Internetverbindung, aktualisieren Sie den Browser oder teilen Sie Ihren Bildschirm.',
+      otherType:
+        'Dieser Dateityp kann nicht präsentiert werden. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
+      noConverter:
+        'Dieser Server wandelt keine Office-Dokumente um. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
+      notConverted:
+        'Diese Datei konnte nicht umgewandelt werden. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
+      several: 'Wählen Sie jeweils ein Dokument oder mehrere Bilder.',
+      badPicture: (name) => `Das Bild ${name} ist beschädigt oder zu groß. Speichern Sie es erneut als PNG oder JPEG.`,
     },
     pointer: 'Laserpointer',
     fitWidth: 'An Breite anpassen',
@@ -3718,6 +3777,8 @@ export const live: LiveTexts = {
       handOutHint: 'Nach dem Meeting stehen Dateien aus dem Chat in der Zusammenfassung.',
       failed: 'Das PDF konnte nicht erstellt werden. Prüfen Sie Ihre Internetverbindung, und versuchen Sie es erneut.',
     },
+    replacedFonts: (fonts) =>
+      `Dem Server fehlen diese Schriftarten, daher können die Folien anders aussehen: ${fonts}. Um sie zu behalten, exportieren Sie die Datei als PDF.`,
   },
   roomNews: {
     sharing: (name) => `${name} teilt den Bildschirm.`,

@@ -1421,6 +1421,17 @@ export const portal: PortalTexts = {
     published: 'Visible para estudiantes',
     onlyInstructors: 'Solo para docentes',
     onlyHosts: 'Solo los docentes que estuvieron en la reunión pueden editar su grabación.',
+    teaches: '¿Imparte usted este curso?',
+    roles: (roles) =>
+      `Su plataforma envió estos roles: ${roles}. Pida a su administrador que permita a uno de ellos dirigir reuniones.`,
+    toCourse: 'Volver al curso',
+    selection: {
+      heading: 'Agregar una reunión a su curso',
+      title: 'Título',
+      own: 'Una sala propia, con sus propias grabaciones',
+      shared: 'La sala del curso, que comparten todos los enlaces con esta opción',
+      add: 'Agregar',
+    },
   },
   administration: {
     title: 'Administración',
@@ -1538,6 +1549,7 @@ export const portal: PortalTexts = {
       'branding.': 'Marca',
       'key.': 'Claves de API',
       'join_link.': 'Enlaces de acceso',
+      'platform.': 'Plataformas de aprendizaje',
       'embedding.': 'Inserción',
       'livekit_key.': 'Claves de LiveKit',
       'agent.': 'Agentes',
@@ -1653,6 +1665,7 @@ export const portal: PortalTexts = {
       'key.create': 'Creó una clave de API',
       'key.revoke': 'Revocó una clave de API',
       'join_link.create': 'Creó un enlace de acceso',
+      'platform.register': 'Registró una plataforma de aprendizaje',
       'embedding.update': 'Cambió los sitios que pueden insertar llamadas',
       'livekit_key.create': 'Creó una clave de LiveKit',
       'livekit_key.revoke': 'Revocó una clave de LiveKit',
@@ -1948,19 +1961,38 @@ export const portal: PortalTexts = {
       doubts: 'Un ID de usuario no omite la sala de espera',
       switching:
         'Tras el cambio, la plataforma ya no mostrará las grabaciones de su servidor de BigBlueButton anterior.',
+      lasting: 'Los enlaces a grabaciones publicadas siguen funcionando',
+      lastingHint:
+        'Moodle lo necesita para las grabaciones importadas. Quien tenga un enlace así puede reproducirlas, diga lo que diga la política.',
     },
     lti: {
       title: 'LTI 1.3',
       intro:
-        'Para Blackboard, Brightspace y Open edX. Primero agregue allí una herramienta con estas URL. Luego agregue aquí la plataforma con los valores que le muestre.',
+        'Moodle, Canvas y Brightspace se registran solos con un enlace. Para Blackboard y Open edX, agregue primero allí una herramienta con estas URL y luego la plataforma aquí.',
       login: 'URL de inicio de sesión',
       launch: 'URL de lanzamiento y redirección',
       create: 'Registrar',
       issuer: 'Emisor (ID de plataforma)',
       client_id: 'ID de cliente',
-      deployment_ids: 'ID de implementación, separados por comas',
+      deployment_ids: 'ID de implementación, separados por comas, o * para todos',
       authorization_url: 'URL de solicitud de autenticación',
       jwks_url: 'URL de claves públicas (JWKS)',
+      keys: 'URL de las claves públicas de este sitio',
+      dynamic: 'La plataforma se registra sola con un enlace',
+      createLink: 'Crear enlace',
+      link: (name) => `Enlace de registro para ${name}`,
+      linkHint:
+        'Ingrese este enlace donde la plataforma agrega una herramienta LTI Advantage. Funciona una vez, durante un día.',
+      pending: 'La plataforma no ha usado su enlace',
+      hosts: 'Quién inicia y dirige las reuniones',
+      roles: {
+        instructor: 'Docentes',
+        teaching_assistant: 'Ayudantes',
+        content_developer: 'Diseñadores del curso',
+        administrator: 'Administradores del curso',
+        institution_instructor: 'Docentes de la institución sin rol en el curso',
+        institution_administrator: 'Administradores de la institución sin rol en el curso',
+      },
     },
     origins: {
       title: 'Inserción',
@@ -3297,7 +3329,8 @@ export const portal: PortalTexts = {
   },
   shares: {
     linkExpired: 'Este enlace ha caducado',
-    linkExpiredHint: 'Vuelva a abrir la grabación desde su curso.',
+    linkExpiredHint:
+      'Vuelva a abrir la grabación desde su curso. Si se importó de otro curso, pida a su administrador que los enlaces a grabaciones sigan funcionando.',
     share: 'Compartir',
     shared: 'Compartida',
     title: 'Compartir grabación',
@@ -3657,11 +3690,31 @@ export const live: LiveTexts = {
     failed: (name) => `No se pudo agregar ${name} como diapositivas.`,
     addYourself: 'Agregue usted el archivo como PDF.',
     retry: 'Reintentar',
+    settings: {
+      record: 'grabar',
+      recordingButton: 'ocultar el botón de grabación',
+      recordingNotice: 'su propio aviso de grabación',
+      anonymousChat: 'ocultar los nombres en el chat grabado',
+      hiddenCameras: 'mostrar las cámaras de los asistentes solo a los anfitriones',
+      cameraLimit: 'un límite de cámaras',
+      hiddenDrawings: 'ocultar los punteros o dibujos de los asistentes',
+      endWithoutHost: 'terminar la reunión cuando no queda ningún anfitrión',
+      endReport: 'un segundo aviso del final de la reunión',
+      groups: 'sus propios grupos para las salas de grupos',
+      notes: 'notas preparadas',
+      noPrivateChat: 'desactivar los mensajes privados',
+      plainChat: 'desactivar respuestas, reacciones o ediciones en el chat',
+      noCaptions: 'desactivar los subtítulos',
+      noBackgrounds: 'desactivar los fondos',
+      noDownloads: 'desactivar la descarga de diapositivas',
+      noAttendance: 'desactivar la asistencia',
+      noPolls: 'desactivar las encuestas',
+    },
   },
   slides: {
-    choose: 'Elegir un PDF',
+    choose: 'Elegir un archivo',
     limits: (pages, megabytes) =>
-      `PDF de hasta ${number(pages)} páginas y ${number(megabytes)} MB. Las animaciones, los videos y los enlaces no funcionan.`,
+      `PDF, imágenes o un documento de oficina, de hasta ${number(pages)} páginas y ${number(megabytes)} MB. Las animaciones, los videos y los enlaces no funcionan.`,
     privacy: 'Los asistentes solo ven una diapositiva después de que se haya mostrado.',
     none: 'No hay diapositivas.',
     count: (pages) => `${counted(pages, 'diapositiva', 'diapositivas')}`,
@@ -3674,7 +3727,7 @@ export const live: LiveTexts = {
     next: 'Diapositiva siguiente',
     goTo: 'Número de diapositiva',
     position: (page, pages) => `Diapositiva ${number(page)} de ${number(pages)}`,
-    opening: 'Abriendo el PDF…',
+    opening: 'Abriendo el archivo…',
     progress: (page, pages) => `Preparando la diapositiva ${number(page)} de ${number(pages)}…`,
     incomplete: (ready, pages) =>
       `Diapositivas agregadas: ${number(ready)} de ${number(pages)}. Vuelva a elegir el archivo para agregar el resto.`,
@@ -3686,13 +3739,21 @@ export const live: LiveTexts = {
     notTurned: 'No se cambió la diapositiva',
     notAdded: 'No se agregaron todas las diapositivas',
     refusals: {
-      notPdf: 'Solo se pueden presentar archivos PDF. Exporte sus diapositivas como PDF e inténtelo de nuevo.',
-      protected: 'Este PDF requiere una contraseña. Guarde una copia sin contraseña e inténtelo de nuevo.',
+      protected: 'Este archivo requiere una contraseña. Guarde una copia sin contraseña e inténtelo de nuevo.',
       damaged: 'No se puede leer este PDF. Vuelva a exportarlo.',
-      tooLarge: (megabytes) => `Este PDF supera los ${number(megabytes)} MB. Comprímalo o divídalo.`,
-      tooMany: (pages, limit) => `Este PDF tiene ${number(pages)} páginas y el límite es ${number(limit)}. Divídalo.`,
+      tooLarge: (megabytes) => `Este archivo supera los ${number(megabytes)} MB. Comprímalo o divídalo.`,
+      tooMany: (pages, limit) =>
+        `Este archivo tiene ${number(pages)} páginas y el límite es ${number(limit)}. Divídalo.`,
       noRenderer:
         'Este navegador no puede preparar diapositivas. Revise su conexión a internet, actualice el navegador o comparta su pantalla.',
+      otherType:
+        'Este tipo de archivo no se puede presentar. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
+      noConverter:
+        'Este servidor no convierte documentos de oficina. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
+      notConverted:
+        'No se pudo convertir este archivo. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
+      several: 'Elija un documento a la vez, o varias imágenes.',
+      badPicture: (name) => `La imagen ${name} está dañada o es demasiado grande. Guárdela de nuevo como PNG o JPEG.`,
     },
     pointer: 'Puntero láser',
     fitWidth: 'Ajustar al ancho',
@@ -3711,6 +3772,8 @@ export const live: LiveTexts = {
       handOutHint: 'Después de la reunión, los archivos del chat están en el resumen.',
       failed: 'No se ha podido crear el PDF. Compruebe su conexión a internet y vuelva a intentarlo.',
     },
+    replacedFonts: (fonts) =>
+      `El servidor no tiene estas fuentes, así que las diapositivas pueden verse distintas: ${fonts}. Para conservarlas, exporte el archivo como PDF.`,
   },
   roomNews: {
     sharing: (name) => `${name} está compartiendo su pantalla.`,

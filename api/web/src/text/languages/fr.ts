@@ -1442,6 +1442,17 @@ export const portal: PortalTexts = {
     published: 'Visible par les apprenants',
     onlyInstructors: 'Réservé aux enseignants',
     onlyHosts: 'Seuls les enseignants qui ont participé à la réunion peuvent modifier son enregistrement.',
+    teaches: 'Vous enseignez ce cours\u00a0?',
+    roles: (roles) =>
+      `Votre plateforme a envoyé ces rôles\u00a0: ${roles}. Demandez à votre administrateur d’autoriser l’un d’eux à organiser les réunions.`,
+    toCourse: 'Retour au cours',
+    selection: {
+      heading: 'Ajouter une réunion à votre cours',
+      title: 'Titre',
+      own: 'Une salle à part, avec ses propres enregistrements',
+      shared: 'La salle du cours, commune à tous les liens ayant ce choix',
+      add: 'Ajouter',
+    },
   },
   administration: {
     title: 'Administration',
@@ -1562,6 +1573,7 @@ export const portal: PortalTexts = {
       'branding.': 'Personnalisation',
       'key.': 'Clés API',
       'join_link.': 'Liens d’accès',
+      'platform.': 'Plateformes d’apprentissage',
       'embedding.': 'Intégration aux sites',
       'livekit_key.': 'Clés LiveKit',
       'agent.': 'Agents',
@@ -1677,6 +1689,7 @@ export const portal: PortalTexts = {
       'key.create': 'A créé une clé API',
       'key.revoke': 'A révoqué une clé API',
       'join_link.create': 'A créé un lien d’accès',
+      'platform.register': 'A inscrit une plateforme d’apprentissage',
       'embedding.update': 'A modifié les sites autorisés à intégrer des appels',
       'livekit_key.create': 'A créé une clé LiveKit',
       'livekit_key.revoke': 'A révoqué une clé LiveKit',
@@ -1971,19 +1984,38 @@ export const portal: PortalTexts = {
       doubts: 'Un identifiant ne dispense pas de la salle d’attente',
       switching:
         'Après le changement, la plateforme n’affiche plus les enregistrements de son ancien serveur BigBlueButton.',
+      lasting: 'Les liens vers les enregistrements publiés restent valables',
+      lastingHint:
+        'Moodle en a besoin pour les enregistrements importés. Toute personne ayant un tel lien peut les lire, quelle que soit la politique.',
     },
     lti: {
       title: 'LTI 1.3',
       intro:
-        'Pour Blackboard, Brightspace et Open edX. Ajoutez-y d’abord un outil avec ces URL. Ajoutez ensuite la plateforme ici, avec les valeurs qu’elle vous indique.',
+        'Moodle, Canvas et Brightspace s’inscrivent eux-mêmes avec un lien. Pour Blackboard et Open edX, ajoutez-y d’abord un outil avec ces URL, puis la plateforme ici.',
       login: 'URL de connexion',
       launch: 'URL de lancement et de redirection',
       create: 'Enregistrer',
       issuer: 'Émetteur (ID de la plateforme)',
       client_id: 'ID client',
-      deployment_ids: 'ID de déploiement, séparés par des virgules',
+      deployment_ids: 'ID de déploiement, séparés par des virgules, ou * pour tous',
       authorization_url: 'URL de demande d’authentification',
       jwks_url: 'URL des clés publiques (JWKS)',
+      keys: 'URL des clés publiques de ce site',
+      dynamic: 'La plateforme s’inscrit elle-même avec un lien',
+      createLink: 'Créer le lien',
+      link: (name) => `Lien d’inscription pour ${name}`,
+      linkHint:
+        'Saisissez ce lien là où la plateforme ajoute un outil LTI Advantage. Il fonctionne une fois, pendant un jour.',
+      pending: 'La plateforme n’a pas utilisé son lien',
+      hosts: 'Qui démarre et organise les réunions',
+      roles: {
+        instructor: 'Enseignants',
+        teaching_assistant: 'Assistants d’enseignement',
+        content_developer: 'Concepteurs du cours',
+        administrator: 'Administrateurs du cours',
+        institution_instructor: 'Enseignants de l’établissement sans rôle dans le cours',
+        institution_administrator: 'Administrateurs de l’établissement sans rôle dans le cours',
+      },
     },
     origins: {
       title: 'Intégration aux sites',
@@ -3339,7 +3371,8 @@ export const portal: PortalTexts = {
   },
   shares: {
     linkExpired: 'Ce lien a expiré',
-    linkExpiredHint: 'Rouvrez l’enregistrement depuis votre cours.',
+    linkExpiredHint:
+      'Rouvrez l’enregistrement depuis votre cours. S’il a été importé d’un autre cours, demandez à votre administrateur de laisser valables les liens vers les enregistrements.',
     share: 'Partager',
     shared: 'Partagé',
     title: 'Partager l’enregistrement',
@@ -3704,11 +3737,31 @@ export const live: LiveTexts = {
     failed: (name) => `Impossible d’ajouter ${name} comme diapositives.`,
     addYourself: 'Ajoutez le fichier vous-même, en PDF.',
     retry: 'Réessayer',
+    settings: {
+      record: 'l’enregistrement',
+      recordingButton: 'le masquage du bouton d’enregistrement',
+      recordingNotice: 'son propre avis d’enregistrement',
+      anonymousChat: 'le masquage des noms dans le chat enregistré',
+      hiddenCameras: 'les caméras des participants visibles des seuls hôtes',
+      cameraLimit: 'une limite de caméras',
+      hiddenDrawings: 'le masquage des pointeurs ou des dessins des participants',
+      endWithoutHost: 'la fin de la réunion en l’absence d’hôte',
+      endReport: 'un second signalement de la fin de la réunion',
+      groups: 'ses propres groupes pour les salles de sous-groupe',
+      notes: 'des notes préparées',
+      noPrivateChat: 'la désactivation des messages privés',
+      plainChat: 'la désactivation des réponses, réactions ou modifications dans le chat',
+      noCaptions: 'la désactivation des sous-titres',
+      noBackgrounds: 'la désactivation des arrière-plans',
+      noDownloads: 'la désactivation du téléchargement des diapositives',
+      noAttendance: 'la désactivation du suivi de présence',
+      noPolls: 'la désactivation des sondages',
+    },
   },
   slides: {
-    choose: 'Choisir un PDF',
+    choose: 'Choisir un fichier',
     limits: (pages, megabytes) =>
-      `PDF, jusqu’à ${number(pages)} pages et ${number(megabytes)}\u00a0Mo. Les animations, les vidéos et les liens ne fonctionnent pas.`,
+      `PDF, images ou document bureautique, jusqu’à ${number(pages)} pages et ${number(megabytes)}\u00a0Mo. Les animations, les vidéos et les liens ne fonctionnent pas.`,
     privacy: 'Les participants ne voient une diapositive qu’une fois celle-ci affichée.',
     none: 'Il n’y a pas de diapositives.',
     count: (pages) => `${counted(pages, 'diapositive')}`,
@@ -3721,7 +3774,7 @@ export const live: LiveTexts = {
     next: 'Diapositive suivante',
     goTo: 'Numéro de la diapositive',
     position: (page, pages) => `Diapositive ${number(page)} sur ${number(pages)}`,
-    opening: 'Ouverture du PDF…',
+    opening: 'Ouverture du fichier…',
     progress: (page, pages) => `Préparation de la diapositive ${number(page)} sur ${number(pages)}…`,
     incomplete: (ready, pages) =>
       `Diapositives ajoutées\u00a0: ${number(ready)} sur ${number(pages)}. Choisissez à nouveau le fichier pour ajouter le reste.`,
@@ -3733,14 +3786,22 @@ export const live: LiveTexts = {
     notTurned: 'La diapositive n’a pas été changée',
     notAdded: 'Les diapositives n’ont pas toutes été ajoutées',
     refusals: {
-      notPdf: 'Seuls les fichiers PDF peuvent être présentés. Exportez vos diapositives en PDF, puis réessayez.',
-      protected: 'Ce PDF demande un mot de passe. Enregistrez une copie sans mot de passe, puis réessayez.',
+      protected: 'Ce fichier demande un mot de passe. Enregistrez une copie sans mot de passe, puis réessayez.',
       damaged: 'Ce PDF est illisible. Exportez-le à nouveau.',
-      tooLarge: (megabytes) => `Ce PDF dépasse ${number(megabytes)}\u00a0Mo. Compressez-le ou divisez-le.`,
+      tooLarge: (megabytes) => `Ce fichier dépasse ${number(megabytes)}\u00a0Mo. Compressez-le ou divisez-le.`,
       tooMany: (pages, limit) =>
-        `Ce PDF compte ${number(pages)} pages, et la limite est de ${number(limit)}. Divisez-le.`,
+        `Ce fichier compte ${number(pages)} pages, et la limite est de ${number(limit)}. Divisez-le.`,
       noRenderer:
         'Ce navigateur ne peut pas préparer les diapositives. Vérifiez votre connexion Internet, mettez-le à jour ou partagez votre écran.',
+      otherType:
+        'Ce type de fichier ne peut pas être présenté. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
+      noConverter:
+        'Ce serveur ne convertit pas les documents bureautiques. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
+      notConverted:
+        'Impossible de convertir ce fichier. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
+      several: 'Choisissez un seul document à la fois, ou plusieurs images.',
+      badPicture: (name) =>
+        `L’image ${name} est endommagée ou trop grande. Enregistrez-la à nouveau en PNG ou en JPEG.`,
     },
     pointer: 'Pointeur laser',
     fitWidth: 'Ajuster à la largeur',
@@ -3759,6 +3820,8 @@ export const live: LiveTexts = {
       handOutHint: 'Après la réunion, les fichiers du chat se trouvent dans le récapitulatif.',
       failed: 'Impossible de créer le PDF. Vérifiez votre connexion Internet, puis réessayez.',
     },
+    replacedFonts: (fonts) =>
+      `Le serveur n’a pas ces polices, les diapositives peuvent donc changer d’aspect\u00a0: ${fonts}. Pour les conserver, exportez le fichier en PDF.`,
   },
   roomNews: {
     sharing: (name) => `${name} partage son écran.`,

@@ -182,7 +182,12 @@ impl Command {
                 HandoverCommand::Transfer { .. } | HandoverCommand::TransferAll { .. } | HandoverCommand::Link { .. },
             ) => changes_access(NONE),
             Self::Integration(IntegrationCommand::Link { .. }) => changes_access(&[Right::Host, Right::AdmitGuests]),
-            Self::Integration(IntegrationCommand::SetOrigins { .. }) => keeps_access(NONE),
+            // Creating the pending key was the change of access.
+            Self::Integration(
+                IntegrationCommand::SetOrigins { .. }
+                | IntegrationCommand::Register { .. }
+                | IntegrationCommand::AddLtiKey { .. },
+            ) => keeps_access(NONE),
             Self::Job(
                 JobCommand::Add(_)
                 | JobCommand::Remove(_)

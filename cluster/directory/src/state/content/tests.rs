@@ -315,6 +315,7 @@ fn platforms_room() -> BTreeSet<&'static str> {
         settings: Arc::new(RoomSettings { callbacks, ends_at: Some(MUCH_LATER), ..RoomSettings::default() }),
         metadata: BTreeMap::new(),
         documents: vec![(FileId::from_uuid(Uuid::nil()), "slides.pdf".to_owned())],
+        downloadable: Vec::new(),
     }));
     one.end();
     one.delete()

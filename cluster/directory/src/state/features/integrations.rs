@@ -3,8 +3,8 @@
 use super::participants::{PARTICIPANT_TEXT_MAX, new_participant};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    ApiKey, Author, Device, KeyId, LinkGrant, LtiRegistration, MeetingId, Participant, ParticipantId, Platform,
-    TenantId, UserId,
+    ApiKey, Author, Device, KeyId, LinkGrant, LtiRegistration, LtiRole, MeetingId, Participant, ParticipantId,
+    Platform, TenantId, UserId,
 };
 use crate::state::index::lookup::Term;
 use crate::state::records::participants::is_present;
@@ -15,6 +15,9 @@ const LINK_QUOTA_SINCE: u8 = 6;
 
 /// A meeting can have this many unused links whatever the quotas say, so that people can still join it.
 const UNUSED_LINKS_FREE: usize = 100;
+
+/// The key of the only row in the table of LTI keys.
+const LTI_KEY: u32 = 0;
 
 /// A command of an application that lets its own users in, or about such applications.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,21 +35,43 @@ pub enum IntegrationCommand {
         tenant: TenantId,
         origins: Vec<String>,
     },
+    /// Stores what a platform has sent for a pending dynamic registration. That works once.
+    Register {
+        key: KeyId,
+        registration: LtiRegistration,
+    },
+    /// Stores the key that signs LTI messages, unless there is one, which platforms may have fetched.
+    AddLtiKey {
+        sealed_key: Vec<u8>,
+    },
 }
 
 enum_layout!(IntegrationCommand {
     0 since 5: Link { meeting, participant, user, name, grant; since 6 has_typed_name },
     1 since 5: SetOrigins { tenant, origins },
+    2 since 6: Register { key, registration },
+    3 since 6: AddLtiKey { sealed_key },
 });
-enum_layout!(Platform { 0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids }, 1 since 5: Lti(registration) });
-struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url });
+enum_layout!(Platform {
+    0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids, has_lasting_links },
+    1 since 5: Lti(registration),
+});
+struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url } since 6 { host_roles });
+enum_layout!(LtiRole {
+    0 since 6: Instructor,
+    1 since 6: TeachingAssistant,
+    2 since 6: ContentDeveloper,
+    3 since 6: Administrator,
+    4 since 6: InstitutionInstructor,
+    5 since 6: InstitutionAdministrator,
+});
 struct_layout!(LinkGrant { role, is_guest, skips_waiting_room });
 
 impl FeatureCommand for IntegrationCommand {
     fn meeting(&self) -> Option<MeetingId> {
         match self {
             Self::Link { meeting, .. } => Some(*meeting),
-            Self::SetOrigins { .. } => None,
+            Self::SetOrigins { .. } | Self::Register { .. } | Self::AddLtiKey { .. } => None,
         }
     }
 
@@ -55,6 +80,8 @@ impl FeatureCommand for IntegrationCommand {
             // Links are as frequent as joins, and must not push the hosts' actions out of the audit trail.
             Self::Link { meeting, .. } => Properties::audited_in("join_link.create", *meeting).by_anyone(),
             Self::SetOrigins { .. } => Properties::audited("embedding.update"),
+            Self::Register { .. } => Properties::audited("platform.register"),
+            Self::AddLtiKey { .. } => Properties::default(),
         }
     }
 
@@ -76,6 +103,21 @@ impl FeatureCommand for IntegrationCommand {
                 state.embedding_origins.change(tenant.clone(), |stored| stored.clone_from(origins));
                 Ok(Applied::Done)
             }
+            Self::Register { key, registration } => {
+                let is_pending = |key: &&ApiKey| key.lti().is_some_and(LtiRegistration::is_pending);
+                let key = state.key(*key).filter(is_pending).ok_or(Rejection::KeyNotFound)?.clone();
+                if state.is_registered_by_another(&key.tenant, &key.user, registration) {
+                    return Err(Rejection::AlreadyExists);
+                }
+                state.put_key(ApiKey { platform: Some(Platform::Lti(registration.clone())), ..key });
+                Ok(Applied::Done)
+            }
+            Self::AddLtiKey { sealed_key } => {
+                if state.lti_key().is_none() {
+                    state.lti_keys.insert(LTI_KEY, sealed_key.clone());
+                }
+                Ok(Applied::Done)
+            }
         }
     }
 }
@@ -91,6 +133,19 @@ impl State {
     pub fn platform_keys(&self) -> impl DoubleEndedIterator<Item = &ApiKey> {
         let keys = self.index.lookup.find(&Term::PlatformKeys).filter_map(|id| self.key(KeyId::from_uuid(id)));
         keys.filter(|key| key.platform.is_some())
+    }
+
+    /// Whether a registration would take the launches of another application.
+    #[must_use]
+    pub fn is_registered_by_another(&self, tenant: &TenantId, application: &UserId, new: &LtiRegistration) -> bool {
+        let others = self.platform_keys().filter(|key| key.tenant != *tenant || key.user != *application);
+        others.filter_map(ApiKey::lti).any(|other| other.overlaps(new))
+    }
+
+    /// The private key that signs LTI messages, as PEM, encrypted with the cluster's secret. It is never replaced.
+    #[must_use]
+    pub fn lti_key(&self) -> Option<&[u8]> {
+        self.lti_keys.get(&LTI_KEY).map(Vec::as_slice)
     }
 
     fn check_new_link(&self, meeting: MeetingId) -> Result<(), Rejection> {

@@ -57,6 +57,11 @@ pub struct RoomSettings {
     pub ends_at: Option<Timestamp>,
     /// The URLs to call after the meeting.
     pub callbacks: Vec<(CallbackKind, String)>,
+    /// For how many minutes the meeting may be empty before anyone has joined, and afterwards, if that is longer than usual.
+    pub unused_minutes: u32,
+    pub empty_minutes: u32,
+    /// No document is downloadable, whatever it says itself.
+    pub forbids_handouts: bool,
 }
 
 /// What happens to attendees whom the platform has not exempted.
@@ -79,6 +84,7 @@ pub enum PlatformCommand {
         metadata: BTreeMap<String, String>,
         /// As in [`Self::AddDocuments`].
         documents: Vec<(FileId, String)>,
+        downloadable: Vec<FileId>,
     },
     /// Ends a meeting, if it has been empty for long enough or its time is up.
     EndDue {
@@ -94,6 +100,8 @@ pub enum PlatformCommand {
     AddDocuments {
         meeting: MeetingId,
         documents: Vec<(FileId, String)>,
+        /// Those that the attendees are to get as files.
+        downloadable: Vec<FileId>,
     },
     StoreDocument {
         meeting: MeetingId,
@@ -137,13 +145,13 @@ struct_layout!(RoomSettings {
     unsupported,
     ends_at,
     callbacks,
-});
+} since 6 { unused_minutes, empty_minutes, forbids_handouts });
 enum_layout!(GuestPolicy { 0 since 5: Accept, 1 since 5: Ask, 2 since 5: Deny });
 enum_layout!(PlatformCommand {
-    0 since 5: Open { room, meeting, settings, metadata, documents },
+    0 since 5: Open { room, meeting, settings, metadata, documents; since 6 downloadable },
     1 since 5: EndDue { meeting },
     2 since 5: UpdateRecording { meeting, metadata, is_protected },
-    3 since 5: AddDocuments { meeting, documents },
+    3 since 5: AddDocuments { meeting, documents; since 6 downloadable },
     4 since 5: StoreDocument { meeting, document, object, quota },
     5 since 5: FailDocument { meeting, document, error },
     6 since 5: DeleteDocument { meeting, document },
@@ -183,10 +191,10 @@ impl FeatureCommand for PlatformCommand {
 
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
-            Self::Open { room, meeting, settings, metadata, documents } => {
+            Self::Open { room, meeting, settings, metadata, documents, downloadable } => {
                 state.check_document_count(meeting.id, documents.len())?;
                 state.open_platform_room(room, meeting, settings, metadata)?;
-                state.add_documents(meeting.id, documents)?;
+                state.add_documents(meeting.id, documents, downloadable)?;
             }
             Self::EndDue { meeting } => {
                 if state.is_room_due(*meeting, state.now) {
@@ -199,7 +207,9 @@ impl FeatureCommand for PlatformCommand {
                 row.is_protected = is_protected.unwrap_or(row.is_protected);
                 state.platform_meetings.insert(*meeting, Arc::new(row));
             }
-            Self::AddDocuments { meeting, documents } => state.add_documents(*meeting, documents)?,
+            Self::AddDocuments { meeting, documents, downloadable } => {
+                state.add_documents(*meeting, documents, downloadable)?
+            }
             Self::StoreDocument { meeting, document, object, quota } => {
                 state.store_document(*meeting, *document, object, *quota)?;
             }

@@ -70,7 +70,7 @@ impl State {
         let ids =
             changed.iter().map(|participant| participant.id).take(crate::state::LISTED_PARTICIPANTS_MAX).collect();
         for participant in changed {
-            let activity = if raised { participant.activity.with_contribution() } else { participant.activity };
+            let activity = if raised { self.activity_with_hand(&participant) } else { participant.activity };
             self.put_and_notify(Participant { hand_raised_at: raised.then_some(self.now), activity, ..participant });
         }
         Ok(Applied::Participants(ids))
@@ -91,7 +91,12 @@ impl State {
         if !self.meeting(meeting).ok_or(Rejection::MeetingNotFound).map(crate::state::index::is_live)? {
             return Err(Rejection::MeetingNotLive);
         }
-        people.iter().for_each(|participant| self.count_contribution(meeting, *participant));
+        for id in people {
+            let Some(one) = self.participant(meeting, *id) else { continue };
+            if let Some(activity) = self.activity_with_reaction(one) {
+                self.put_participant(Participant { activity, ..one.clone() });
+            }
+        }
         self.emit(EventKind::Reacted { meeting, room, reactions: reactions.to_vec() });
         Ok(Applied::Done)
     }

@@ -12,8 +12,8 @@
 use std::sync::Arc;
 
 use crate::model::{Activity, MeetingId, Participant, ParticipantId, Timestamp};
-use crate::state::State;
 use crate::state::index::Index;
+use crate::state::{CallbackKind, RoomSettings, State};
 
 /// The minimum scores for high and medium engagement.
 const LEVELS: [u64; 2] = [60, 30];
@@ -41,7 +41,26 @@ pub(crate) struct DepartedTotals {
 }
 
 impl State {
-    /// Counts a reaction, vote or question. Does nothing once the participant's contributions have reached the cap.
+    /// The activity of a participant who raises their hand.
+    pub(crate) fn activity_with_hand(&self, one: &Participant) -> Activity {
+        Activity { hands: self.one_more(one.meeting, one.activity.hands), ..one.activity.with_contribution() }
+    }
+
+    /// The activity of a participant who reacts. `None` if that changes nothing, because the counts are at their cap.
+    #[must_use]
+    pub fn activity_with_reaction(&self, one: &Participant) -> Option<Activity> {
+        let reactions = self.one_more(one.meeting, one.activity.reactions);
+        Some(Activity { reactions, ..one.activity.with_contribution() }).filter(|new| *new != one.activity)
+    }
+
+    /// Only a platform's callback reads the separate counts, so other meetings don't store them.
+    fn one_more(&self, meeting: MeetingId, count: u8) -> u8 {
+        let wants_them = |room: &Arc<RoomSettings>| room.callbacks.iter().any(|one| one.0 == CallbackKind::Analytics);
+        let is_counted = self.cluster_version() >= 6 && self.room_settings.get(&meeting).is_some_and(wants_them);
+        count + u8::from(is_counted && u32::from(count) < Activity::MAX_CONTRIBUTIONS)
+    }
+
+    /// Counts a vote or question. Does nothing once the participant's contributions have reached the cap.
     pub(crate) fn count_contribution(&mut self, meeting: MeetingId, id: ParticipantId) {
         let participant = self.participant(meeting, id).filter(|one| can_contribute(one)).cloned();
         if let Some(participant) = participant {
@@ -120,8 +139,7 @@ impl DepartedTotals {
 }
 
 /// Whether another contribution would raise the participant's score.
-#[must_use]
-pub const fn can_contribute(participant: &Participant) -> bool {
+const fn can_contribute(participant: &Participant) -> bool {
     participant.activity.contributions < Activity::MAX_CONTRIBUTIONS
 }
 
@@ -217,7 +235,7 @@ mod tests {
 
     const fn did(connected: u64, camera: u64, microphone: u64, messages: u32) -> Activity {
         let counted = Timestamp::from_millis(0);
-        Activity { connected, camera, microphone, messages, contributions: 0, counted }
+        Activity { connected, camera, microphone, messages, contributions: 0, hands: 0, reactions: 0, counted }
     }
 
     fn levels(all: &[Activity], length: u64) -> [usize; 3] {

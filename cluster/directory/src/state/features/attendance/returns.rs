@@ -84,7 +84,7 @@ fn since(before: Activity, now: Activity) -> Activity {
         camera: now.camera.saturating_sub(before.camera),
         microphone: now.microphone.saturating_sub(before.microphone),
         messages: now.messages.saturating_sub(before.messages),
-        contributions: now.contributions,
         counted: Timestamp::default(),
+        ..now
     }
 }

@@ -55,7 +55,7 @@ struct_layout!(LostSession { id, at });
 struct_layout!(Absence { from, to });
 struct_layout!(WaitingClient { id, node });
 struct_layout!(Succession { since, previous_role });
-struct_layout!(Activity { connected, camera, microphone, messages, counted } since 2 { contributions });
+struct_layout!(Activity { connected, camera, microphone, messages, counted } since 2 { contributions } since 6 { hands, reactions });
 struct_layout!(Participant {
     id,
     meeting,

@@ -17,9 +17,11 @@ pub struct Document {
     pub added_at: Timestamp,
     /// Why it will never be ready.
     pub error: Option<String>,
+    /// The attendees are to get it as a file.
+    pub is_downloadable: bool,
 }
 
-struct_layout!(Document { name, added_at, error });
+struct_layout!(Document { name, added_at, error } since 6 { is_downloadable });
 
 impl State {
     #[must_use]
@@ -36,11 +38,17 @@ impl State {
         if self.documents(meeting).count() + new > DOCUMENTS_MAX { Err(Rejection::TooLarge) } else { Ok(()) }
     }
 
-    pub(super) fn add_documents(&mut self, meeting: MeetingId, new: &[(FileId, String)]) -> Result<(), Rejection> {
-        self.room_settings(meeting).ok_or(Rejection::MeetingEnded)?;
+    pub(super) fn add_documents(
+        &mut self,
+        meeting: MeetingId,
+        new: &[(FileId, String)],
+        downloadable: &[FileId],
+    ) -> Result<(), Rejection> {
+        let hands_out = !self.room_settings(meeting).ok_or(Rejection::MeetingEnded)?.forbids_handouts;
         self.check_document_count(meeting, new.len())?;
         for (id, name) in new {
-            self.documents.insert((meeting, *id), Document { name: name.clone(), added_at: self.now, error: None });
+            let (name, is_downloadable) = (name.clone(), hands_out && downloadable.contains(id));
+            self.documents.insert((meeting, *id), Document { name, added_at: self.now, error: None, is_downloadable });
         }
         Ok(())
     }

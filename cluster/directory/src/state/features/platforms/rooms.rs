@@ -8,7 +8,7 @@ use crate::model::{MeetingId, Participant, Recording, RecordingStatus, TenantId,
 use crate::state::records::participants::is_present;
 use crate::state::{Command, NewMeeting, Rejection, State};
 
-/// A meeting ends when it has been empty for this many milliseconds. Its recording is available only then.
+/// A meeting ends when it has been empty for at least this many milliseconds. Its recording is available only then.
 const EMPTY_MS: u64 = 5 * 60_000;
 
 /// A person who has got a link keeps an empty meeting open for this many milliseconds, to set up their devices.
@@ -120,8 +120,10 @@ impl State {
     pub(crate) fn is_room_due(&self, meeting: MeetingId, now: Timestamp) -> bool {
         let Some(settings) = self.room_settings(meeting) else { return false };
         let is_arriving = |one: &Participant| one.joined_at.is_none() && now.millis_since(one.added_at) < ARRIVAL_MS;
+        let minutes = if self.is_unused_room(meeting) { settings.unused_minutes } else { settings.empty_minutes };
+        let empty_ms = EMPTY_MS.max(u64::from(minutes) * 60_000);
         settings.ends_at.is_some_and(|at| at <= now)
-            || self.empty_since(meeting).is_some_and(|since| now.millis_since(since) >= EMPTY_MS)
+            || self.empty_since(meeting).is_some_and(|since| now.millis_since(since) >= empty_ms)
                 && !self.participants(meeting).any(|one| is_present(one) || one.wait.is_some() || is_arriving(one))
     }
 

@@ -148,7 +148,7 @@ impl State {
     }
 
     /// Checks that a participant may bring slides of their own, which is like sharing a screen.
-    pub(super) fn check_presenting(&self, meeting: MeetingId, who: ParticipantId) -> Result<(), Rejection> {
+    pub fn check_presenting(&self, meeting: MeetingId, who: ParticipantId) -> Result<(), Rejection> {
         check_admitted(self.participant(meeting, who).ok_or(Rejection::ParticipantNotFound)?)?;
         self.check_permission(meeting, Some(who), Permission::ShareScreen)
     }
