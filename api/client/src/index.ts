@@ -80,6 +80,10 @@ export {
   type NoiseFailure,
   type NoiseSuppression,
 } from './features/noise/noise';
+export { mayEditNotes, type Notes, type NotesEvents } from './features/notes/notes';
+export type { NotesStatus, OpenNotes, OpenNotesEvents } from './features/notes/open-notes';
+export type { Yjs, YjsDoc } from './features/notes/yjs';
+export type { NotesDetails } from './rest/generated';
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';
 export type { MeetingEvents, Notifications } from './meeting-events';

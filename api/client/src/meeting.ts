@@ -11,6 +11,7 @@ import { MeetingEncryption, type Encryption } from './features/encryption/encryp
 import { secretInLink, type MeetingSecret } from './features/encryption/secret';
 import { HostControls } from './features/moderation/host-controls';
 import { hasSource, isPermitted, OPEN_SETTINGS } from './features/moderation/hosts';
+import { Notes } from './features/notes/notes';
 import {
   applyRoster,
   EMPTY_ROSTER,
@@ -68,6 +69,8 @@ export class Meeting extends Emitter<MeetingEvents> {
   readonly received: ReceivedMedia;
   /** The moderation actions of hosts and co-hosts. */
   readonly hostControls = new HostControls((method, path, body) => this.rest(method, path, body));
+  /** The shared notes of our room. */
+  readonly notes: Notes = new Notes(this);
   readonly #api: Api;
   readonly #hasMedia: boolean;
   readonly #connection: Connection;

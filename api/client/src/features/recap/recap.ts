@@ -1,11 +1,12 @@
 // What remains of the occurrences of a meeting that have ended. Works without joining the meeting.
-import type { CaptionInfo, PollInfo, QuestionInfo, WhiteboardInfo } from '../../protocol/messages';
+import type { CaptionInfo, NotesInfo, PollInfo, QuestionInfo, WhiteboardInfo } from '../../protocol/messages';
 import type { Api } from '../../rest/api';
 import type {
   AnalyticsReport,
   AttendanceList,
   HeldOccurrence,
   HeldOccurrenceList,
+  NotesDetails,
   SeriesAttendance,
   SharedFile,
   StoredRecording,
@@ -131,6 +132,20 @@ export class Recap {
   /** The whiteboard as it is now, which includes changes from later occurrences. Slides are exported by `page`. */
   exportWhiteboard(whiteboard: string, format: 'svg' | 'excalidraw', page?: number): Promise<Blob> {
     return this.#download(`whiteboards/${whiteboard}/export`, { format, page });
+  }
+
+  /** The shared notes of each room. */
+  async notes(period: Period): Promise<NotesInfo[]> {
+    return (await this.#page('notes', period)).items;
+  }
+
+  readNotes(notes: string): Promise<NotesDetails> {
+    return this.#get(`notes/${notes}`);
+  }
+
+  /** A Markdown file. */
+  exportNotes(notes: string): Promise<Blob> {
+    return this.#download(`notes/${notes}/export`);
   }
 
   /** The transcript. Without a `limit`, the page has all of it. */
