@@ -40,7 +40,7 @@ const pathOf = (file: string): string =>
 
 /** The place of an exported object in a language's file, such as `call.polls` for `pollsText`. */
 export function placeOf(file: string, name: string): string {
-  if (file.endsWith('/en-live.ts')) return `live.${name.replace(/Text$/u, '')}`;
+  if (/\/en-(?:live|editor)\.ts$/u.test(file)) return `live.${name.replace(/Text$/u, '')}`;
   const part = /\/en-(?:portal|audit)\.ts$/u.test(file) ? 'portal' : 'call';
   if (name === 'en' || name === 'enPortal') return part;
   return file.endsWith('/en-audit.ts') ? `${part}.audit.${name}` : `${part}.${name.replace(/Text$/u, '')}`;

@@ -11,7 +11,7 @@ import { availableLanguages, fileOf, needsPortal, withFallback } from './transla
 
 const FILES = import.meta.glob<Record<string, unknown>>('./languages/*.ts');
 const OF_FEATURES = import.meta.glob<Record<string, Group>>(
-  '../{features,pages}/*/en{,-portal,-errors,-audit,-live}.ts',
+  '../{features,pages}/*/en{,-portal,-errors,-audit,-live,-editor}.ts',
   {
     eager: true,
   },
