@@ -13,6 +13,7 @@ type InCall = typeof import('./features/backgrounds/en') &
   typeof import('./features/files/en') &
   typeof import('./features/meetings/en') &
   typeof import('./features/moderation/en') &
+  typeof import('./features/notes/en') &
   typeof import('./features/participants/en') &
   typeof import('./features/polls/en') &
   typeof import('./features/quality/en') &
@@ -51,6 +52,8 @@ type InPortal = typeof import('./features/accounts/en-portal') &
   typeof import('./pages/recap/en-portal');
 
 type OnDemand = typeof import('./features/breakouts/en-live') &
+  typeof import('./features/notes/en-editor') &
+  typeof import('./features/notes/en-live') &
   typeof import('./features/participants/en-live') &
   typeof import('./features/platforms/en-live') &
   typeof import('./features/polls/en-live') &

@@ -59,6 +59,11 @@
     ],
     [],
   );
+  watch(
+    () => call.notes.current?.shown === true,
+    (isShown, wasShown) => [isShown !== wasShown && (isShown ? words.notesShown : words.notesHidden)],
+    false,
+  );
   $effect(() =>
     questions.client.on('asked', ({ text }) => {
       if (call.openPanel === 'activities' && canModerate(roster.self)) announce(`${questionsText.asked}: ${text}`);

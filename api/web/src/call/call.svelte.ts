@@ -23,6 +23,7 @@ import { EVERYONE } from '../features/chat/mentions';
 import type { EncryptionState } from '../features/encryption/encryption.svelte';
 import { Moderation } from '../features/moderation/moderation.svelte';
 import { Permissions } from '../features/moderation/permissions.svelte';
+import { NotesState } from '../features/notes/notes.svelte';
 import { endAway } from '../features/participants/away';
 import { ROSTER_LIMIT } from '../features/participants/roster-demand';
 import { Roster } from '../features/participants/roster.svelte';
@@ -52,7 +53,7 @@ import { Floating } from './floating/floating.svelte';
 import { explainMediaProblem } from './media-problem';
 import type { ActivityTab } from './panels/panels';
 import { HiddenSlots } from './stage/hidden-slots';
-import { tilesOf, whiteboardTile, type Tile } from './stage/tiles';
+import { NOTES_TILE, tilesOf, whiteboardTile, type Tile } from './stage/tiles';
 import { NONE_UNAVAILABLE, type UnavailableTracks } from './stage/unavailable';
 import { View } from './stage/view.svelte';
 
@@ -93,6 +94,7 @@ export class Call {
     const isSharing = this.devices.screen.video !== undefined;
     return [
       ...(open === undefined ? [] : [whiteboardTile(open)]),
+      ...(this.notes.current?.shown === true ? [NOTES_TILE] : []),
       ...tilesOf(staged, selfId, isSharing, this.roster.hands),
     ];
   });
@@ -112,6 +114,7 @@ export class Call {
   readonly questions: QuestionState;
   readonly breakouts: BreakoutState;
   readonly whiteboards: WhiteboardState;
+  readonly notes: NotesState;
   readonly recordings: RecordingState;
   readonly liveStream: StreamState;
   readonly captions: CaptionState;
@@ -160,6 +163,7 @@ export class Call {
     });
     this.breakouts = new BreakoutState(this.meeting);
     this.whiteboards = new WhiteboardState(this.meeting);
+    this.notes = new NotesState(this.meeting);
     this.recordings = new RecordingState(
       this.meeting,
       this.notices,

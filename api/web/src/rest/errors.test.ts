@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 
 import protocol from '../../../client/src/protocol/generated.ts?raw';
 import restCodes from '../../../src/http/problem/code.rs?raw';
+import { notesPanelText } from '../features/notes/en-live';
 import { errors as pollErrors } from '../features/polls/en-errors';
 import { text } from '../text';
 import { callErrorMessage, errorMessage } from './errors';
@@ -19,6 +20,8 @@ const FOR_PROGRAMS = [
   'MALFORMED_MESSAGE',
   'MALFORMED_SDP',
   'METHOD_NOT_ALLOWED',
+  // The client library sends the edit again.
+  'NOTES_BEHIND',
   'NOT_ACCEPTABLE',
   'RANGE_NOT_SATISFIABLE',
   // The sign-in page offers the organisations instead.
@@ -29,7 +32,7 @@ const FOR_PROGRAMS = [
 it('has a text for every code of the server that a person can meet', () => {
   const signalling = /type ErrorCode =[^;]+/u.exec(protocol)?.[0] ?? '';
   const codes = new Set((restCodes + signalling).match(/(?<=["'])[A-Z][A-Z\d_]+(?=["'])/gu));
-  const known = [text.errors, ...Object.values(OF_FEATURES)].flatMap(Object.keys);
+  const known = [text.errors, notesPanelText.errors, ...Object.values(OF_FEATURES)].flatMap(Object.keys);
   expect([...codes].filter((code) => !known.includes(code)).sort()).toEqual(FOR_PROGRAMS);
 });
 

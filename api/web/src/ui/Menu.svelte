@@ -98,7 +98,7 @@
     tabindex="-1"
     class:severe={item.isSevere}
     class:denied={item.denied !== undefined}
-    data-testid={item.name}
+    data-testid={item.testid ?? item.name}
     onclick={() => choose(item)}
   >
     <Icon name={item.icon} size={20} />

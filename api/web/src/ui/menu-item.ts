@@ -3,6 +3,8 @@ import type { IconName } from './icons';
 
 export interface MenuItem {
   name: string;
+  /** By default, the test id is the name. */
+  testid?: string | undefined;
   label: string;
   icon: IconName;
   /** A second line, which explains the action. */

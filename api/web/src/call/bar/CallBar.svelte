@@ -34,7 +34,7 @@
   const overflow = $derived(isWide ? [] : all.filter(({ name }) => !fitting.includes(name)));
 </script>
 
-{#snippet control({ name, icon, label, shortcut, badge, isOn, denied, run }: Control, tone: 'plain' | 'flat')}
+{#snippet control({ name, testid, icon, label, shortcut, badge, isOn, denied, run }: Control, tone: 'plain' | 'flat')}
   {#if name === 'react'}
     <ReactionMenu reactions={call.reactions} permissions={call.permissions} />
   {:else}
@@ -46,7 +46,7 @@
       badge={badge ?? 0}
       expanded={name.startsWith('open-') ? isOn : undefined}
       {denied}
-      testid={name}
+      testid={testid ?? name}
       onclick={() => void run()}
     />
   {/if}
@@ -118,7 +118,7 @@
     --leave: 68px;
 
     display: grid;
-    grid-template-columns: minmax(0, 1fr) auto minmax(0, 1fr);
+    grid-template-columns: minmax(0, 1fr) auto minmax(max-content, 1fr);
     padding: 14px 16px max(14px, env(safe-area-inset-bottom));
   }
 

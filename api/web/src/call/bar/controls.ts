@@ -17,9 +17,11 @@ export interface Control extends MenuItem {
  * The controls of a narrow bar, most important first. The captions button is not among them, because it would shift the
  * others when it appears.
  */
-export const RANKING = ['open-chat', 'open-people', 'hand', 'screen', 'react', 'open-host', 'open-activities'];
+// prettier-ignore
+export const RANKING = ['open-chat', 'open-people', 'hand', 'screen', 'react', 'open-host', 'open-activities', 'open-notes'];
 /** A webinar's attendees mostly ask, vote and raise their hand. */
-export const AUDIENCE_RANKING = ['open-activities', 'hand', 'react', 'open-chat', 'open-people', 'screen'];
+// prettier-ignore
+export const AUDIENCE_RANKING = ['open-activities', 'hand', 'react', 'open-chat', 'open-people', 'screen', 'open-notes'];
 
 /** Whether the bar has a device's button. A webinar's attendees have none for devices that they can't use. */
 export function offersDevice({ webinar, permissions }: Call, ability: Ability): boolean {
@@ -71,9 +73,10 @@ export function sideControls(call: Call): Control[] {
   return [...(captions.isAvailable ? [toggleCaptions] : []), ...panels.map((panel) => panelControl(call, panel))];
 }
 
-export function panelControl(call: Call, { name, title, icon, shortcut, badge }: Panel): Control {
+export function panelControl(call: Call, { name, title, icon, shortcut, badge, testid }: Panel): Control {
   return {
     name: `open-${name}`,
+    testid,
     icon,
     label: title,
     shortcut,

@@ -11,7 +11,7 @@ export const MAX_ENTRIES = 8;
 
 /** The tools that are in the menu itself as far as there is room, most important first. */
 // prettier-ignore
-const DIRECT = ['open-chat', 'open-people', 'hand', 'screen', 'open-host', 'open-activities', 'recording', 'slides', 'whiteboards', 'invite', 'away'];
+const DIRECT = ['open-chat', 'open-people', 'hand', 'screen', 'open-host', 'open-activities', 'recording', 'slides', 'whiteboards', 'invite', 'open-notes', 'away'];
 
 const ICONS: Record<Submenu, IconName> = { tools: 'tools', view: 'layout-grid', help: 'help' };
 

@@ -4,6 +4,7 @@
 
   import { CAPTIONS } from '../../features/captions/captions.svelte';
   import { CHAT } from '../../features/chat/chat.svelte';
+  import { NOTES } from '../../features/notes/notes.svelte';
   import { text } from '../../text';
   import type { Call } from '../call.svelte';
   import { otherPanels } from './panels';
@@ -39,6 +40,8 @@
     <ChatPanel {chat} {breakouts} {roster} {permissions} />
   {:else if call.openPanel === CAPTIONS}
     <CaptionsPanel {captions} {roster} {permissions} {notices} isConnected={call.phase === 'live'} />
+  {:else if call.openPanel === NOTES}
+    <otherPanels.module.SharedNotes {call} />
   {:else if call.openPanel === 'activities'}
     <ActivitiesPanel {polls} {questions} {roster} {permissions} {notices} bind:tab={call.activityTab} />
   {:else if call.openPanel === 'breakouts'}

@@ -11,6 +11,7 @@ export { default as EncryptionNote } from '../../features/encryption/EncryptionN
 export { default as HostPanel } from '../../features/moderation/HostPanel.svelte';
 export { default as ActionMenu } from '../../ui/ActionMenu.svelte';
 export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
+export { default as SharedNotes } from '../SharedNotes.svelte';
 export { default as ActivitiesPanel } from './ActivitiesPanel.svelte';
 export { default as PeoplePanel } from './PeoplePanel.svelte';
 

@@ -1,5 +1,5 @@
 // The side panels of a call. Each has a button in the bar, a shortcut and a badge.
-import { canModerate } from '@plenary/client';
+import { canModerate, mayEditNotes } from '@plenary/client';
 
 import { breakoutsText } from '../../features/breakouts/en';
 import { CAPTIONS } from '../../features/captions/captions.svelte';
@@ -7,6 +7,8 @@ import { captionsText } from '../../features/captions/en';
 import { CHAT } from '../../features/chat/chat.svelte';
 import { chatText } from '../../features/chat/en';
 import { everyoneText } from '../../features/moderation/en';
+import { notesText } from '../../features/notes/en';
+import { NOTES } from '../../features/notes/notes.svelte';
 import { peopleText } from '../../features/participants/en';
 import { text } from '../../text';
 import type { IconName } from '../../ui/icons';
@@ -29,10 +31,23 @@ export interface Panel {
   isInMenu?: true;
   /** On phones, the panel opens at full height instead of leaving room for the video. */
   isTall?: true;
+  /** The test id of its button, instead of `open-NAME`. */
+  testid?: string;
 }
 
 /** The panels, in the order of their buttons. */
 export const PANELS: readonly Panel[] = [
+  {
+    name: NOTES,
+    title: notesText.title,
+    icon: 'notes',
+    shortcut: 'N',
+    badge: () => 0,
+    isAvailable: ({ notes, permissions, roster }) =>
+      notes.current !== undefined || mayEditNotes(permissions.settings, roster.self),
+    isTall: true,
+    testid: 'notes-button',
+  },
   {
     name: 'host',
     title: everyoneText.title,

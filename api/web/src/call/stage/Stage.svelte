@@ -12,7 +12,7 @@
   import { followTouches } from './stage-touches';
   import TileBackground from './TileBackground.svelte';
   import TileOverlay from './TileOverlay.svelte';
-  import type { Tile } from './tiles';
+  import { NOTES_TILE, type Tile } from './tiles';
   import { audioNotice, videoNotice } from './unavailable';
   import { zoomedPicture } from './zoom';
 
@@ -102,7 +102,7 @@
 <div class="stage flex-fill" bind:this={stage} data-testid="stage">
   {#each tiles as tile, index (tile.key)}
     {@const rect = rects[index]}
-    {#if rect && !tile.whiteboard && tile.more === undefined}
+    {#if rect && !tile.whiteboard && tile !== NOTES_TILE && tile.more === undefined}
       <TileBackground
         {tile}
         {rect}
@@ -134,6 +134,8 @@
     {@const inset = rect ? coveredHeight(rect, layout.area, cover) : 0}
     {#if rect && tile.more !== undefined}
       <MoreTile count={tile.more} {rect} onclick={() => (call.openPanel = 'people')} />
+    {:else if rect && tile === NOTES_TILE}
+      {#if parts}<parts.SharedNotes {call} rect={{ ...rect, height: rect.height - inset }} />{/if}
     {:else if rect && tile.whiteboard?.slides}
       {#if parts}
         <parts.SlideLayer

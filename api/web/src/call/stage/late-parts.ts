@@ -33,6 +33,7 @@ export { default as ParticipantMenu } from '../ParticipantMenu.svelte';
 export { default as PlatformNotices } from '../PlatformNotices.svelte';
 export { default as RealTimeText } from '../RealTimeText.svelte';
 export { default as RoomAnnouncements } from '../RoomAnnouncements.svelte';
+export { default as SharedNotes } from '../SharedNotes.svelte';
 export { default as Divider } from './Divider.svelte';
 export { default as Maximized } from './Maximized.svelte';
 export { default as MirrorCover } from './MirrorCover.svelte';

@@ -49,6 +49,9 @@ export function whiteboardTile(whiteboard: WhiteboardInfo): Tile {
   return { ...LOCAL, key: `whiteboard/${whiteboard.id}`, source: 'screen', name: whiteboard.name, whiteboard };
 }
 
+/** The shared notes, which are laid out like a shared screen. */
+export const NOTES_TILE: Tile = { ...LOCAL, key: 'notes', source: 'screen' };
+
 export const moreTile = (more: number): Tile => ({ ...LOCAL, key: 'more', source: 'camera', more });
 
 /**

@@ -4,7 +4,7 @@ import { ApiError, type Period, type Recap } from '@plenary/client';
 import { folded } from '../../search/folding';
 
 /** The parts that an occurrence has only if somebody used them. */
-export const CONTENTS = ['chat', 'files', 'polls', 'questions', 'whiteboards', 'transcript'] as const;
+export const CONTENTS = ['chat', 'files', 'polls', 'questions', 'whiteboards', 'notes', 'transcript'] as const;
 
 export type Content = (typeof CONTENTS)[number];
 
@@ -52,6 +52,7 @@ export async function findContents(recap: Recap, period: Period): Promise<Conten
     polls: recap.polls(period, one),
     questions: recap.questions(period, one),
     whiteboards: whiteboards.then((items) => ({ items })),
+    notes: recap.notes(period).then((items) => ({ items })),
     transcript: recap.captions(period, one),
   };
   const found = await Promise.all(CONTENTS.map((name) => unlessRefused(lists[name])));

@@ -22,6 +22,7 @@ export const encryptionText = translated('encryption', {
     captions: "Typed captions aren't end-to-end encrypted. Automatic captions aren't available.",
     breakouts: "Calls in rooms are end-to-end encrypted. Room names aren't.",
     passphrase: 'People also need the passphrase. Send it separately.',
+    notes: "Notes aren't end-to-end encrypted.",
     whiteboards: "Drawings aren't end-to-end encrypted.",
   },
   messages: {
@@ -52,7 +53,7 @@ export const encryptionText = translated('encryption', {
     showPassphrase: 'Show passphrase',
     limits: "What isn't encrypted",
     notEncrypted:
-      "The server sees who takes part and who is speaking, as well as names, files, polls, questions, whiteboards, reactions, typed captions and messages to the waiting room. Recording and automatic captions aren't available.",
+      "The server sees who takes part and who is speaking, as well as names, files, polls, questions, whiteboards, notes, reactions, typed captions and messages to the waiting room. Recording and automatic captions aren't available.",
     removal: 'After a host removes someone, everyone who joins has to be let in.',
     leaveAndChange: 'Leave and use another link or passphrase',
   },
@@ -98,7 +99,7 @@ export const encryptionText = translated('encryption', {
       "Send the full link or the passphrase yourself. The server never gets it, so invitation emails, calendar feeds and the meeting code can't include it.",
     keepCopy: "Keep a copy: only this browser stores it, until you sign out. It can't be recovered.",
     limits:
-      "Recording, automatic captions and streaming are off. Names, files, polls, questions and whiteboards aren't encrypted.",
+      "Recording, automatic captions and streaming are off. Names, files, polls, questions, whiteboards and notes aren't encrypted.",
     fixedWhileLive: "Encryption can't be turned on or off while the meeting is in progress.",
     newSecret: 'Start with a new key',
     newSecretHint:

@@ -35,6 +35,7 @@
     // Encryption needs everyone to know everyone.
     if (permission === 'see_attendees') return !moderation.isEncrypted;
     if (permission === 'ask' || permission === 'ask_anonymously') return !settings.disabled.includes('questions');
+    if (permission === 'edit_notes') return true;
     return permissions.denial(permission === 'join_unmuted' ? 'unmute' : permission) === undefined;
   }
 

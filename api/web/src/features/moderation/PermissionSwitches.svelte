@@ -26,6 +26,7 @@
   const IMPLIED_BY: Partial<Record<PermissionName, PermissionName[]>> = {
     join_unmuted: ['unmute', 'see_attendees'],
     ask_anonymously: ['ask'],
+    edit_notes: ['chat', 'see_attendees'],
   };
 </script>
 

@@ -11,7 +11,8 @@ import {
 import { missingText, permissionsText } from './en';
 
 /** An action in a meeting. `raise_hand` needs no permission, but the meeting can disable it. */
-export type Ability = Exclude<PermissionName, 'join_unmuted' | 'see_attendees' | 'ask_anonymously'> | 'raise_hand';
+export type Ability =
+  Exclude<PermissionName, 'join_unmuted' | 'see_attendees' | 'ask_anonymously' | 'edit_notes'> | 'raise_hand';
 
 /** The meeting feature that each action requires, even for hosts. */
 const FEATURES = {

@@ -38,6 +38,7 @@ export const permissionsText = translated('permissions', {
     draw: 'Draw on whiteboards and shared screens',
     ask: 'Ask questions',
     ask_anonymously: 'Ask questions anonymously',
+    edit_notes: 'Edit the notes',
     see_attendees: 'See other attendees',
     join_unmuted: 'Attendees join muted',
   },

@@ -16,6 +16,7 @@ export const PERMISSIONS: readonly PermissionName[] = [
   'react',
   'rename',
   'draw',
+  'edit_notes',
   'see_attendees',
   'join_unmuted',
 ];
@@ -23,7 +24,7 @@ export const PERMISSIONS: readonly PermissionName[] = [
 export const DENIED: Record<Kind, readonly PermissionName[]> = {
   meeting: [],
   lecture: ['unmute', 'share_screen', 'share_files', 'rename', 'draw', 'join_unmuted'],
-  webinar: PERMISSIONS.filter((permission) => !['ask', 'ask_anonymously', 'react'].includes(permission)),
+  webinar: PERMISSIONS.filter((permission) => !['ask', 'ask_anonymously', 'react', 'edit_notes'].includes(permission)),
 };
 
 /** Any set of permissions is of some kind, so that changing one of them never leaves a meeting without a kind. */

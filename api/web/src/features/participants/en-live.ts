@@ -16,6 +16,8 @@ export const leftOutText = {
 
 /** Tells screen readers what others see happen in the room. */
 export const roomNewsText = {
+  notesShown: 'The notes are on the stage.',
+  notesHidden: 'The notes are no longer on the stage.',
   sharing: (name: string) => `${name} is sharing their screen.`,
   notSharing: (name: string) => `${name} stopped sharing their screen.`,
   resumed: 'The meeting continues.',

@@ -66,7 +66,14 @@ export function withPreset({ domains, retention }: Policy, preset: Policy): Poli
 }
 
 /** Responses have these permissions only while they are denied. */
-const OPTIONAL: readonly PermissionName[] = ['camera', 'join_unmuted', 'see_attendees', 'ask', 'ask_anonymously'];
+const OPTIONAL: readonly PermissionName[] = [
+  'camera',
+  'join_unmuted',
+  'see_attendees',
+  'ask',
+  'ask_anonymously',
+  'edit_notes',
+];
 
 /** Sets the attendee permissions. Like `withLimit`, it omits what the server omits, since `isSame` compares fields. */
 export function withDenied(defaults: MeetingDefaults, denied: readonly PermissionName[]): MeetingDefaults {

@@ -232,7 +232,7 @@
 
 <svelte:window {onkeydown} {onkeydowncapture} />
 
-<TileFrame {whiteboard} {rect} testid="slides-tile">
+<TileFrame label={whiteboard.name} whiteboard={whiteboard.id} {rect} testid="slides-tile">
   <!-- The keys come from the buttons and the page inside. -->
   <!-- svelte-ignore a11y_no_static_element_interactions -->
   <div class="layout" class:sideways={isSideways} onkeydown={zoomByKey}>

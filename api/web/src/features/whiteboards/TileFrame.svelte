@@ -1,26 +1,27 @@
 <script lang="ts">
-  // The frame of a whiteboard or a deck on the stage.
-  import type { WhiteboardInfo } from '@plenary/client';
+  // The frame of a whiteboard, a deck or the notes on the stage.
   import type { Snippet } from 'svelte';
 
   import { returnFocus } from '../../ui/keep-focus';
   import type { Rect } from '../../ui/rect';
 
   interface Props {
-    whiteboard: WhiteboardInfo;
+    label: string;
+    /** The whiteboard's id. */
+    whiteboard?: string;
     rect: Rect;
     testid: string;
     children: Snippet;
   }
 
-  let { whiteboard, rect, testid, children }: Props = $props();
+  let { label, whiteboard, rect, testid, children }: Props = $props();
 </script>
 
 <section
   class="outlined flex-column themed"
-  aria-label={whiteboard.name}
+  aria-label={label}
   data-testid={testid}
-  data-whiteboard={whiteboard.id}
+  data-whiteboard={whiteboard}
   style:inset-inline-start="{rect.left}px"
   style:top="{rect.top}px"
   style:width="{rect.width}px"

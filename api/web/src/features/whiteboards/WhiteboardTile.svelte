@@ -54,7 +54,7 @@
   }
 </script>
 
-<TileFrame {whiteboard} {rect} testid="whiteboard">
+<TileFrame label={whiteboard.name} whiteboard={whiteboard.id} {rect} testid="whiteboard">
   <header class="flex-row">
     <Icon name="whiteboard" size={18} />
     <h2 class="truncate">{whiteboard.name}</h2>

@@ -9,8 +9,10 @@
 
   const FILES = import.meta.glob<AuditLabels>('../../features/*/en-audit.ts', { eager: true });
   /** The order in the list of actions. Other features follow these. */
-  const ORDER = `meetings participants moderation recordings captions chat files polls questions whiteboards breakouts
-    accounts policies privacy scheduling codes branding keys platforms livekit webhooks mail nodes`.split(/\s+/);
+  const ORDER = `meetings participants moderation recordings captions chat files polls questions whiteboards notes
+    breakouts accounts policies privacy scheduling codes branding keys platforms livekit webhooks mail nodes`.split(
+    /\s+/,
+  );
   const rank = (path: string): number => {
     const place = ORDER.findIndex((name) => path.includes(`/${name}/`));
     return place < 0 ? ORDER.length : place;

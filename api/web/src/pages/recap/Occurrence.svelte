@@ -17,6 +17,7 @@
   import Chat from './Chat.svelte';
   import { recapText as words } from './en-portal';
   import Files from './Files.svelte';
+  import Notes from './Notes.svelte';
   import Overview from './Overview.svelte';
   import Polls from './Polls.svelte';
   import Questions from './Questions.svelte';
@@ -101,6 +102,8 @@
       <Questions {recap} {occurrence} {isHost} {save} />
     {:else if tab === 'whiteboards'}
       <Whiteboards {recap} slides={Slides.of(entry.api, meeting)} {occurrence} {isLatest} {save} />
+    {:else if tab === 'notes'}
+      <Notes {recap} {occurrence} {save} />
     {:else if tab === 'transcript'}
       <Transcript {recap} {occurrence} {save} />
     {:else}

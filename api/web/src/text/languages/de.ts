@@ -582,6 +582,7 @@ export const call: CallTexts = {
       camera: 'Ihre Kamera einschalten',
       ask: 'Fragen stellen',
       ask_anonymously: 'Anonym Fragen stellen',
+      edit_notes: 'Notizen bearbeiten',
       see_attendees: 'Andere Teilnehmer sehen',
       join_unmuted: 'Teilnehmer treten stummgeschaltet bei',
     },
@@ -841,6 +842,7 @@ export const call: CallTexts = {
       `Diese Datei ist zu groß (maximal ${limit}). Komprimieren Sie sie oder wählen Sie eine kleinere.`,
     notAccepted: 'Das Teilen von Dateien ist auf diesem Server deaktiviert. Wenden Sie sich an Ihren Administrator.',
   },
+  notes: { title: 'Notizen' },
   whiteboards: {
     title: 'Whiteboards',
     none: 'Zeichnen, schreiben und sammeln Sie Ideen mit allen im Meeting.',
@@ -917,6 +919,7 @@ export const call: CallTexts = {
       breakouts: 'Gespräche in den Räumen sind Ende-zu-Ende-verschlüsselt, Raumnamen nicht.',
       passphrase: 'Teilnehmer brauchen auch die Passphrase. Senden Sie diese separat.',
       whiteboards: 'Zeichnungen sind nicht Ende-zu-Ende-verschlüsselt.',
+      notes: 'Notizen sind nicht Ende-zu-Ende-verschlüsselt.',
     },
     messages: {
       clear: 'Nicht verschlüsselt',
@@ -946,7 +949,7 @@ export const call: CallTexts = {
       showPassphrase: 'Passphrase anzeigen',
       limits: 'Was nicht verschlüsselt ist',
       notEncrypted:
-        'Der Server sieht, wer teilnimmt und wer spricht, außerdem Namen, Dateien, Umfragen, Fragen, Whiteboards, Reaktionen, manuelle Untertitel und Nachrichten an den Warteraum. Aufzeichnung und automatische Untertitel sind nicht verfügbar.',
+        'Der Server sieht, wer teilnimmt und wer spricht, außerdem Namen, Dateien, Umfragen, Fragen, Whiteboards, Notizen, Reaktionen, manuelle Untertitel und Nachrichten an den Warteraum. Aufzeichnung und automatische Untertitel sind nicht verfügbar.',
       removal: 'Nachdem ein Host jemanden entfernt hat, müssen alle Neuankömmlinge eingelassen werden.',
       leaveAndChange: 'Verlassen und Link oder Passphrase wechseln',
     },
@@ -990,7 +993,7 @@ export const call: CallTexts = {
       keepCopy:
         'Bewahren Sie eine Kopie auf: Nur dieser Browser speichert die Angabe, und nur bis Sie sich abmelden. Sie lässt sich nicht wiederherstellen.',
       limits:
-        'Aufzeichnung, automatische Untertitel und Streaming sind deaktiviert. Namen, Dateien, Umfragen, Fragen und Whiteboards sind nicht verschlüsselt.',
+        'Aufzeichnung, automatische Untertitel und Streaming sind deaktiviert. Namen, Dateien, Umfragen, Fragen, Whiteboards und Notizen sind nicht verschlüsselt.',
       fixedWhileLive: 'Während das Meeting läuft, lässt sich die Verschlüsselung nicht ein- oder ausschalten.',
       newSecret: 'Mit neuem Schlüssel starten',
       newSecretHint:
@@ -1545,6 +1548,7 @@ export const portal: PortalTexts = {
       'poll.': 'Umfragen',
       'question.': 'Fragen',
       'whiteboard.': 'Whiteboards',
+      'notes.': 'Notizen',
       'breakout_rooms.': 'Gruppenräume',
       'account.': 'Konten',
       'person.': 'Personenbezogene Daten',
@@ -1643,6 +1647,8 @@ export const portal: PortalTexts = {
       'whiteboard.create': 'Whiteboard erstellt',
       'whiteboard.update': 'Einstellungen eines Whiteboards geändert',
       'whiteboard.delete': 'Whiteboard gelöscht',
+      'notes.update': 'Notizen angezeigt oder ausgeblendet',
+      'notes.delete': 'Notizen gelöscht',
       'breakout_rooms.create': 'Gruppenräume erstellt',
       'breakout_rooms.update': 'Gruppenräume geöffnet, geschlossen oder geändert',
       'breakout_rooms.rename': 'Gruppenraum umbenannt',
@@ -2296,10 +2302,12 @@ export const portal: PortalTexts = {
       polls: 'Umfragen',
       questions: 'Fragen',
       whiteboards: 'Whiteboards',
+      notes: 'Notizen',
       transcript: 'Transkript',
       quality: 'Anrufqualität',
     },
     gone: 'Hier ist nichts mehr vorhanden',
+    downloadMarkdown: 'Als Markdown herunterladen',
     someone: 'Jemand',
     nothing: 'Keine weiteren Inhalte',
     nothingHint:
@@ -3480,6 +3488,40 @@ export const portal: PortalTexts = {
 };
 
 export const live: LiveTexts = {
+  notesPanel: {
+    label: 'Gemeinsame Notizen',
+    status: {
+      loading: 'Notizen werden geöffnet…',
+      saved: 'Gespeichert',
+      saving: 'Wird gespeichert…',
+      offline: 'Offline',
+    },
+    offline: 'Ihre Änderungen werden gespeichert, sobald Sie wieder verbunden sind. Lassen Sie diese Seite geöffnet.',
+    savedAgain: 'Die Notizen sind gespeichert.',
+    tryAgain: 'Erneut versuchen',
+    readOnly: {
+      edit_notes: 'Der Host hat die Notizen für Teilnehmer gesperrt.',
+      chat: 'Teilnehmer können die Notizen nicht bearbeiten, solange sie keine Chatnachrichten senden dürfen.',
+      see_attendees: 'Teilnehmer können die Notizen nicht bearbeiten, solange sie einander nicht sehen.',
+    },
+    show: 'Allen anzeigen',
+    hide: 'Für alle ausblenden',
+    lock: 'Für Teilnehmer sperren',
+    unlock: 'Für Teilnehmer entsperren',
+    download: 'Als Markdown herunterladen',
+    delete: 'Notizen löschen',
+    deleteQuestion: 'Notizen für alle löschen?',
+    deleteHint: 'Das lässt sich nicht rückgängig machen.',
+    refused: 'Ihre letzten Änderungen an den Notizen wurden nicht gespeichert',
+    copy: 'Meine Version kopieren',
+    copied: 'Kopiert',
+    dismiss: 'Verwerfen',
+    errors: {
+      ACCESS_DENIED: 'Sie können die Notizen derzeit nicht bearbeiten.',
+      NOTES_FULL: 'Die Notizen haben ihre maximale Größe erreicht.',
+      NOTES_NOT_FOUND: 'Die Notizen wurden gelöscht oder geschlossen, oder Sie haben den Raum gewechselt.',
+    },
+  },
   roomPanel: {
     create: {
       intro:
@@ -3714,6 +3756,31 @@ export const live: LiveTexts = {
       noPolls: 'Abschalten der Umfragen',
     },
   },
+  notesEditor: {
+    toolbar: 'Formatierung',
+    tools: {
+      paragraph: 'Normaler Text',
+      heading1: 'Überschrift 1',
+      heading2: 'Überschrift 2',
+      heading3: 'Überschrift 3',
+      bullet: 'Aufzählung',
+      ordered: 'Nummerierte Liste',
+      bold: 'Fett',
+      italic: 'Kursiv',
+      link: 'Link',
+      undo: 'Rückgängig',
+      redo: 'Wiederholen',
+    },
+    turned: (tool, state) => (state === 'on' ? `${tool} ein` : `${tool} aus`),
+    address: 'Web- oder E-Mail-Adresse',
+    linkHint:
+      'Um einen Link in den Notizen zu öffnen, klicken Sie darauf, oder setzen Sie den Cursor hinein und drücken Sie Alt + Eingabe.',
+    badAddress: 'Geben Sie eine Web- oder E-Mail-Adresse ohne Leerzeichen ein.',
+    saveLink: 'Link speichern',
+    removeLink: 'Link entfernen',
+    tooLong: (limit) =>
+      `Es wurde nichts eingefügt, weil der Text zu lang ist. Das Zeichenlimit liegt bei ${number(limit)}.`,
+  },
   slides: {
     choose: 'Datei auswählen',
     limits: (pages, megabytes) =>
@@ -3781,6 +3848,8 @@ export const live: LiveTexts = {
       `Dem Server fehlen diese Schriftarten, daher können die Folien anders aussehen: ${fonts}. Um sie zu behalten, exportieren Sie die Datei als PDF.`,
   },
   roomNews: {
+    notesShown: 'Die Notizen werden allen angezeigt.',
+    notesHidden: 'Die Notizen werden nicht mehr allen angezeigt.',
     sharing: (name) => `${name} teilt den Bildschirm.`,
     notSharing: (name) => `${name} teilt den Bildschirm nicht mehr.`,
     resumed: 'Das Meeting geht weiter.',

@@ -565,6 +565,7 @@ export const call: CallTexts = {
       camera: 'Activar su cámara',
       ask: 'Hacer preguntas',
       ask_anonymously: 'Hacer preguntas anónimas',
+      edit_notes: 'Editar las notas',
       see_attendees: 'Ver a los demás asistentes',
       join_unmuted: 'Los asistentes se unen silenciados',
     },
@@ -827,6 +828,7 @@ export const call: CallTexts = {
       `Este archivo es demasiado grande. El límite es de ${limit}. Elija uno más pequeño o comprímalo.`,
     notAccepted: 'En este servidor no se pueden compartir archivos. Consulte a su administrador.',
   },
+  notes: { title: 'Notas' },
   whiteboards: {
     title: 'Pizarras',
     none: 'Dibuje, escriba y recopile ideas con todos los participantes.',
@@ -902,6 +904,7 @@ export const call: CallTexts = {
       breakouts: 'Las llamadas en las salas están cifradas de extremo a extremo. Los nombres de las salas, no.',
       passphrase: 'También se necesita la frase secreta. Envíela por separado.',
       whiteboards: 'Los dibujos no están cifrados de extremo a extremo.',
+      notes: 'Las notas no están cifradas de extremo a extremo.',
     },
     messages: {
       clear: 'Sin cifrar',
@@ -929,7 +932,7 @@ export const call: CallTexts = {
       showPassphrase: 'Mostrar frase secreta',
       limits: 'Qué no se cifra',
       notEncrypted:
-        'El servidor ve quién participa y quién habla, además de los nombres, los archivos, las encuestas, las preguntas, las pizarras, las reacciones, los subtítulos manuales y los mensajes a la sala de espera. La grabación y los subtítulos automáticos no están disponibles.',
+        'El servidor ve quién participa y quién habla, además de los nombres, los archivos, las encuestas, las preguntas, las pizarras, las notas, las reacciones, los subtítulos manuales y los mensajes a la sala de espera. La grabación y los subtítulos automáticos no están disponibles.',
       removal: 'Después de que un anfitrión expulse a alguien, habrá que admitir a cada persona que se una.',
       leaveAndChange: 'Salir y usar otro enlace o frase secreta',
     },
@@ -971,7 +974,7 @@ export const call: CallTexts = {
         'Envíe usted el enlace completo o la frase secreta. El servidor nunca los recibe, así que no pueden figurar en los correos de invitación, las suscripciones de calendario ni el código de la reunión.',
       keepCopy: 'Guarde una copia: solo se conserva en este navegador, hasta que cierre sesión. No se puede recuperar.',
       limits:
-        'La grabación, los subtítulos automáticos y la transmisión están desactivados. Los nombres, los archivos, las encuestas, las preguntas y las pizarras no se cifran.',
+        'La grabación, los subtítulos automáticos y la transmisión están desactivados. Los nombres, los archivos, las encuestas, las preguntas, las pizarras y las notas no se cifran.',
       fixedWhileLive: 'El cifrado no se puede activar ni desactivar con la reunión en curso.',
       newSecret: 'Empezar con una clave nueva',
       newSecretHint:
@@ -1541,6 +1544,7 @@ export const portal: PortalTexts = {
       'poll.': 'Encuestas',
       'question.': 'Preguntas',
       'whiteboard.': 'Pizarras',
+      'notes.': 'Notas',
       'breakout_rooms.': 'Salas para grupos',
       'account.': 'Cuentas',
       'person.': 'Datos personales',
@@ -1639,6 +1643,8 @@ export const portal: PortalTexts = {
       'whiteboard.create': 'Creó una pizarra',
       'whiteboard.update': 'Cambió la configuración de una pizarra',
       'whiteboard.delete': 'Eliminó una pizarra',
+      'notes.update': 'Mostró u ocultó notas',
+      'notes.delete': 'Eliminó notas',
       'breakout_rooms.create': 'Creó salas para grupos',
       'breakout_rooms.update': 'Abrió, cerró o modificó salas para grupos',
       'breakout_rooms.rename': 'Cambió el nombre de una sala para grupos',
@@ -2290,10 +2296,12 @@ export const portal: PortalTexts = {
       polls: 'Encuestas',
       questions: 'Preguntas',
       whiteboards: 'Pizarras',
+      notes: 'Notas',
       transcript: 'Transcripción',
       quality: 'Calidad',
     },
     gone: 'Aquí ya no hay nada',
+    downloadMarkdown: 'Descargar como Markdown',
     someone: 'Alguien',
     nothing: 'No hay nada más que mostrar',
     nothingHint:
@@ -3472,6 +3480,35 @@ export const portal: PortalTexts = {
 };
 
 export const live: LiveTexts = {
+  notesPanel: {
+    label: 'Notas compartidas',
+    status: { loading: 'Abriendo las notas…', saved: 'Guardado', saving: 'Guardando…', offline: 'Sin conexión' },
+    offline: 'Sus cambios se guardarán cuando vuelva la conexión. Mantenga esta página abierta.',
+    savedAgain: 'Las notas están guardadas.',
+    tryAgain: 'Reintentar',
+    readOnly: {
+      edit_notes: 'El anfitrión bloqueó las notas para los asistentes.',
+      chat: 'Los asistentes no pueden editar las notas mientras no puedan enviar mensajes de chat.',
+      see_attendees: 'Los asistentes no pueden editar las notas mientras no puedan verse entre sí.',
+    },
+    show: 'Mostrar a todos',
+    hide: 'Ocultar para todos',
+    lock: 'Bloquear para los asistentes',
+    unlock: 'Desbloquear para los asistentes',
+    download: 'Descargar como Markdown',
+    delete: 'Eliminar las notas',
+    deleteQuestion: '¿Eliminar las notas para todos?',
+    deleteHint: 'Esta acción no se puede deshacer.',
+    refused: 'Sus últimos cambios en las notas no se guardaron',
+    copy: 'Copiar mi versión',
+    copied: 'Copiado',
+    dismiss: 'Descartar',
+    errors: {
+      ACCESS_DENIED: 'No puede editar las notas en este momento.',
+      NOTES_FULL: 'Las notas alcanzaron su tamaño máximo.',
+      NOTES_NOT_FOUND: 'Las notas se eliminaron o se cerraron, o usted cambió de sala.',
+    },
+  },
   roomPanel: {
     create: {
       intro:
@@ -3711,6 +3748,30 @@ export const live: LiveTexts = {
       noPolls: 'desactivar las encuestas',
     },
   },
+  notesEditor: {
+    toolbar: 'Formato',
+    tools: {
+      paragraph: 'Texto normal',
+      heading1: 'Título 1',
+      heading2: 'Título 2',
+      heading3: 'Título 3',
+      bullet: 'Lista con viñetas',
+      ordered: 'Lista numerada',
+      bold: 'Negrita',
+      italic: 'Cursiva',
+      link: 'Enlace',
+      undo: 'Deshacer',
+      redo: 'Rehacer',
+    },
+    turned: (tool, state) => (state === 'on' ? `${tool}: activado` : `${tool}: desactivado`),
+    address: 'Dirección web o de correo electrónico',
+    linkHint: 'Para abrir un enlace de las notas, haga clic en él, o coloque el cursor dentro y pulse Alt + Intro.',
+    badAddress: 'Escriba una dirección web o de correo electrónico, sin espacios.',
+    saveLink: 'Guardar enlace',
+    removeLink: 'Quitar enlace',
+    tooLong: (limit) =>
+      `No se pegó nada porque el texto es demasiado largo. El límite de caracteres es ${number(limit)}.`,
+  },
   slides: {
     choose: 'Elegir un archivo',
     limits: (pages, megabytes) =>
@@ -3776,6 +3837,8 @@ export const live: LiveTexts = {
       `El servidor no tiene estas fuentes, así que las diapositivas pueden verse distintas: ${fonts}. Para conservarlas, exporte el archivo como PDF.`,
   },
   roomNews: {
+    notesShown: 'Las notas se muestran a todos.',
+    notesHidden: 'Las notas ya no se muestran a todos.',
     sharing: (name) => `${name} está compartiendo su pantalla.`,
     notSharing: (name) => `${name} ha dejado de compartir su pantalla.`,
     resumed: 'La reunión continúa.',

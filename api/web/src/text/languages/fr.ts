@@ -609,6 +609,7 @@ export const call: CallTexts = {
       camera: 'Activer leur caméra',
       ask: 'Poser des questions',
       ask_anonymously: 'Poser des questions anonymement',
+      edit_notes: 'Modifier les notes',
       see_attendees: 'Voir les autres participants',
       join_unmuted: 'Les participants arrivent micro coupé',
     },
@@ -869,6 +870,7 @@ export const call: CallTexts = {
     tooLarge: (limit) => `Ce fichier dépasse la limite de ${limit}. Choisissez-en un plus petit ou compressez-le.`,
     notAccepted: 'Le partage de fichiers est désactivé sur ce serveur. Contactez votre administrateur.',
   },
+  notes: { title: 'Notes' },
   whiteboards: {
     title: 'Tableaux blancs',
     none: 'Dessinez, écrivez et rassemblez des idées avec tous les participants.',
@@ -945,6 +947,7 @@ export const call: CallTexts = {
       breakouts: 'Les appels dans les salles sont chiffrés de bout en bout, mais pas les noms des salles.',
       passphrase: 'La phrase secrète est aussi nécessaire. Envoyez-la séparément.',
       whiteboards: 'Les dessins ne sont pas chiffrés de bout en bout.',
+      notes: 'Les notes ne sont pas chiffrées de bout en bout.',
     },
     messages: {
       clear: 'Non chiffré',
@@ -973,7 +976,7 @@ export const call: CallTexts = {
       showPassphrase: 'Afficher la phrase secrète',
       limits: 'Ce qui n’est pas chiffré',
       notEncrypted:
-        'Le serveur voit qui participe et qui parle, ainsi que les noms, fichiers, sondages, questions, tableaux blancs, réactions, sous-titres saisis et messages à la salle d’attente. L’enregistrement et les sous-titres automatiques ne sont pas disponibles.',
+        'Le serveur voit qui participe et qui parle, ainsi que les noms, fichiers, sondages, questions, tableaux blancs, notes, réactions, sous-titres saisis et messages à la salle d’attente. L’enregistrement et les sous-titres automatiques ne sont pas disponibles.',
       removal: 'Dès qu’un hôte a exclu quelqu’un, toute personne qui arrive doit être admise.',
       leaveAndChange: 'Quitter et changer de lien ou de phrase secrète',
     },
@@ -1017,7 +1020,7 @@ export const call: CallTexts = {
       keepCopy:
         'Gardez-en une copie\u00a0: seul ce navigateur en conserve une, jusqu’à votre déconnexion. Aucune récupération n’est possible.',
       limits:
-        'L’enregistrement, les sous-titres automatiques et la diffusion sont désactivés. Les noms, fichiers, sondages, questions et tableaux blancs ne sont pas chiffrés.',
+        'L’enregistrement, les sous-titres automatiques et la diffusion sont désactivés. Les noms, fichiers, sondages, questions, notes et tableaux blancs ne sont pas chiffrés.',
       fixedWhileLive: 'Le chiffrement ne peut être ni activé ni désactivé pendant la réunion.',
       newSecret: 'Démarrer avec une nouvelle clé',
       newSecretHint:
@@ -1565,6 +1568,7 @@ export const portal: PortalTexts = {
       'poll.': 'Sondages',
       'question.': 'Questions',
       'whiteboard.': 'Tableaux blancs',
+      'notes.': 'Notes',
       'breakout_rooms.': 'Petits groupes',
       'account.': 'Comptes',
       'person.': 'Données personnelles',
@@ -1663,6 +1667,8 @@ export const portal: PortalTexts = {
       'whiteboard.create': 'A créé un tableau blanc',
       'whiteboard.update': 'A modifié les paramètres d’un tableau blanc',
       'whiteboard.delete': 'A supprimé un tableau blanc',
+      'notes.update': 'A affiché ou masqué des notes',
+      'notes.delete': 'A supprimé des notes',
       'breakout_rooms.create': 'A créé des petits groupes',
       'breakout_rooms.update': 'A ouvert, fermé ou modifié des petits groupes',
       'breakout_rooms.rename': 'A renommé un petit groupe',
@@ -2317,10 +2323,12 @@ export const portal: PortalTexts = {
       polls: 'Sondages',
       questions: 'Questions',
       whiteboards: 'Tableaux blancs',
+      notes: 'Notes',
       transcript: 'Transcription',
       quality: 'Qualité de l’appel',
     },
     gone: 'Il n’y a plus rien ici',
+    downloadMarkdown: 'Télécharger en Markdown',
     someone: 'Quelqu’un',
     nothing: 'Rien d’autre à afficher',
     nothingHint:
@@ -3516,6 +3524,35 @@ export const portal: PortalTexts = {
 };
 
 export const live: LiveTexts = {
+  notesPanel: {
+    label: 'Notes partagées',
+    status: { loading: 'Ouverture des notes…', saved: 'Enregistré', saving: 'Enregistrement…', offline: 'Hors ligne' },
+    offline: 'Vos modifications seront enregistrées au retour de la connexion. Gardez cette page ouverte.',
+    savedAgain: 'Les notes sont enregistrées.',
+    tryAgain: 'Réessayer',
+    readOnly: {
+      edit_notes: 'L’hôte a verrouillé les notes pour les participants.',
+      chat: 'Les participants ne peuvent pas modifier les notes tant qu’ils ne peuvent pas envoyer de messages.',
+      see_attendees: 'Les participants ne peuvent pas modifier les notes tant qu’ils ne se voient pas entre eux.',
+    },
+    show: 'Afficher pour tous',
+    hide: 'Masquer pour tous',
+    lock: 'Verrouiller pour les participants',
+    unlock: 'Déverrouiller pour les participants',
+    download: 'Télécharger en Markdown',
+    delete: 'Supprimer les notes',
+    deleteQuestion: 'Supprimer les notes pour tous ?',
+    deleteHint: 'Cette action est irréversible.',
+    refused: 'Vos dernières modifications des notes n’ont pas été enregistrées',
+    copy: 'Copier ma version',
+    copied: 'Copié',
+    dismiss: 'Ignorer',
+    errors: {
+      ACCESS_DENIED: 'Vous ne pouvez pas modifier les notes pour le moment.',
+      NOTES_FULL: 'Les notes ont atteint leur taille maximale.',
+      NOTES_NOT_FOUND: 'Les notes ont été supprimées ou fermées, ou vous avez changé de salle.',
+    },
+  },
   roomPanel: {
     create: {
       intro:
@@ -3758,6 +3795,30 @@ export const live: LiveTexts = {
       noPolls: 'la désactivation des sondages',
     },
   },
+  notesEditor: {
+    toolbar: 'Mise en forme',
+    tools: {
+      paragraph: 'Texte normal',
+      heading1: 'Titre 1',
+      heading2: 'Titre 2',
+      heading3: 'Titre 3',
+      bullet: 'Liste à puces',
+      ordered: 'Liste numérotée',
+      bold: 'Gras',
+      italic: 'Italique',
+      link: 'Lien',
+      undo: 'Annuler',
+      redo: 'Rétablir',
+    },
+    turned: (tool, state) => (state === 'on' ? `${tool} : activé` : `${tool} : désactivé`),
+    address: 'Adresse web ou e-mail',
+    linkHint: 'Pour ouvrir un lien dans les notes, cliquez dessus, ou placez-y le curseur et appuyez sur Alt + Entrée.',
+    badAddress: 'Saisissez une adresse web ou e-mail, sans espaces.',
+    saveLink: 'Enregistrer le lien',
+    removeLink: 'Supprimer le lien',
+    tooLong: (limit) =>
+      `Rien n’a été collé, car le texte est trop long. La limite de caractères est de ${number(limit)}.`,
+  },
   slides: {
     choose: 'Choisir un fichier',
     limits: (pages, megabytes) =>
@@ -3824,6 +3885,8 @@ export const live: LiveTexts = {
       `Le serveur n’a pas ces polices, les diapositives peuvent donc changer d’aspect\u00a0: ${fonts}. Pour les conserver, exportez le fichier en PDF.`,
   },
   roomNews: {
+    notesShown: 'Les notes sont affichées pour tous.',
+    notesHidden: 'Les notes ne sont plus affichées pour tous.',
     sharing: (name) => `${name} partage son écran.`,
     notSharing: (name) => `${name} a arrêté de partager son écran.`,
     resumed: 'La réunion reprend.',

@@ -532,6 +532,7 @@ export const call: CallTexts = {
       camera: 'カメラの使用',
       ask: '質問の投稿',
       ask_anonymously: '匿名での質問',
+      edit_notes: 'メモの編集',
       see_attendees: '他の一般参加者の表示',
       join_unmuted: '参加時にミュート',
     },
@@ -780,6 +781,7 @@ export const call: CallTexts = {
     tooLarge: (limit) => `ファイルが大きすぎます（上限：${limit}）。小さいファイルを選ぶか、圧縮してください。`,
     notAccepted: 'このサーバーではファイル共有がオフになっています。管理者にお問い合わせください。',
   },
+  notes: { title: 'メモ' },
   whiteboards: {
     title: 'ホワイトボード',
     none: '参加者全員で図や文字をかき込み、アイデアを出し合えます。',
@@ -855,6 +857,7 @@ export const call: CallTexts = {
       breakouts: 'ルーム内の通話はエンドツーエンドで暗号化されます。ルーム名は対象外です。',
       passphrase: '参加にはパスフレーズも必要です。別途送ってください。',
       whiteboards: '描画はエンドツーエンド暗号化の対象外です。',
+      notes: 'メモはエンドツーエンド暗号化の対象外です。',
     },
     messages: {
       clear: '暗号化なし',
@@ -882,7 +885,7 @@ export const call: CallTexts = {
       showPassphrase: 'パスフレーズを表示',
       limits: '暗号化されないもの',
       notEncrypted:
-        'サーバーは、誰が参加し誰が発言しているかに加え、名前、ファイル、アンケート、質問、ホワイトボード、リアクション、手入力の字幕、待機室へのメッセージを参照できます。録画と自動字幕は利用できません。',
+        'サーバーは、誰が参加し誰が発言しているかに加え、名前、ファイル、アンケート、質問、ホワイトボード、メモ、リアクション、手入力の字幕、待機室へのメッセージを参照できます。録画と自動字幕は利用できません。',
       removal: 'ホストが誰かを退出させた後は、参加する全員に入室許可が必要になります。',
       leaveAndChange: '退出して別のリンクまたはパスフレーズを使用',
     },
@@ -924,7 +927,7 @@ export const call: CallTexts = {
         '完全なリンクまたはパスフレーズはご自身で送ってください。サーバーには送信されないため、招待メール、カレンダーフィード、会議コードには含められません。',
       keepCopy: '必ず控えを取ってください。ログアウトするまで、このブラウザにのみ保存されます。復元はできません。',
       limits:
-        '録画、自動字幕、ライブ配信はオフになります。名前、ファイル、アンケート、質問、ホワイトボードは暗号化されません。',
+        '録画、自動字幕、ライブ配信はオフになります。名前、ファイル、アンケート、質問、ホワイトボード、メモは暗号化されません。',
       fixedWhileLive: '会議の開催中は暗号化のオン／オフを切り替えられません。',
       newSecret: '新しい鍵で開始',
       newSecretHint:
@@ -1450,6 +1453,7 @@ export const portal: PortalTexts = {
       'poll.': 'アンケート',
       'question.': '質問',
       'whiteboard.': 'ホワイトボード',
+      'notes.': 'メモ',
       'breakout_rooms.': 'ブレイクアウトルーム',
       'account.': 'アカウント',
       'person.': '個人データ',
@@ -1548,6 +1552,8 @@ export const portal: PortalTexts = {
       'whiteboard.create': 'ホワイトボードを作成',
       'whiteboard.update': 'ホワイトボードの設定を変更',
       'whiteboard.delete': 'ホワイトボードを削除',
+      'notes.update': 'メモの表示を切り替え',
+      'notes.delete': 'メモを削除',
       'breakout_rooms.create': 'ブレイクアウトルームを作成',
       'breakout_rooms.update': 'ブレイクアウトルームを開始、終了、または変更',
       'breakout_rooms.rename': 'ブレイクアウトルームの名前を変更',
@@ -2179,10 +2185,12 @@ export const portal: PortalTexts = {
       polls: 'アンケート',
       questions: '質問',
       whiteboards: 'ホワイトボード',
+      notes: 'メモ',
       transcript: '文字起こし',
       quality: '通話品質',
     },
     gone: '内容は残っていません',
+    downloadMarkdown: 'Markdownでダウンロード',
     someone: '不明な参加者',
     nothing: '他に表示する内容はありません',
     nothingHint: '閲覧できる録画、チャット、ファイル、アンケート、ホワイトボードがある場合は、ここに表示されます。',
@@ -3309,6 +3317,35 @@ export const portal: PortalTexts = {
 };
 
 export const live: LiveTexts = {
+  notesPanel: {
+    label: '共有メモ',
+    status: { loading: 'メモを開いています…', saved: '保存済み', saving: '保存中…', offline: 'オフライン' },
+    offline: '変更は再接続後に保存されます。このページを開いたままにしてください。',
+    savedAgain: 'メモが保存されました。',
+    tryAgain: '再試行',
+    readOnly: {
+      edit_notes: 'ホストが一般参加者によるメモの編集をロックしました。',
+      chat: 'チャットを送信できない間、一般参加者はメモを編集できません。',
+      see_attendees: 'お互いが表示されない間、一般参加者はメモを編集できません。',
+    },
+    show: '全員に表示',
+    hide: '全員への表示を終了',
+    lock: '一般参加者の編集をロック',
+    unlock: '一般参加者の編集ロックを解除',
+    download: 'Markdownでダウンロード',
+    delete: 'メモを削除',
+    deleteQuestion: '全員のメモを削除しますか？',
+    deleteHint: 'この操作は元に戻せません。',
+    refused: 'メモへの最新の変更は保存されませんでした',
+    copy: '自分の版をコピー',
+    copied: 'コピーしました',
+    dismiss: '閉じる',
+    errors: {
+      ACCESS_DENIED: '現在、メモを編集できません。',
+      NOTES_FULL: 'メモが最大サイズに達しました。',
+      NOTES_NOT_FOUND: 'メモが削除または終了されたか、別のルームに移動しました。',
+    },
+  },
   roomPanel: {
     create: {
       intro:
@@ -3540,6 +3577,29 @@ export const live: LiveTexts = {
       noPolls: '投票の無効化',
     },
   },
+  notesEditor: {
+    toolbar: '書式',
+    tools: {
+      paragraph: '標準テキスト',
+      heading1: '見出し 1',
+      heading2: '見出し 2',
+      heading3: '見出し 3',
+      bullet: '箇条書き',
+      ordered: '番号付きリスト',
+      bold: '太字',
+      italic: '斜体',
+      link: 'リンク',
+      undo: '元に戻す',
+      redo: 'やり直す',
+    },
+    turned: (tool, state) => (state === 'on' ? `${tool} オン` : `${tool} オフ`),
+    address: 'ウェブアドレスまたはメールアドレス',
+    linkHint: 'ノート内のリンクを開くには、クリックするか、リンクにカーソルを移動して Alt + Enter を押します。',
+    badAddress: 'ウェブアドレスまたはメールアドレスをスペースなしで入力してください。',
+    saveLink: 'リンクを保存',
+    removeLink: 'リンクを削除',
+    tooLong: (limit) => `テキストが長すぎるため、貼り付けられませんでした。上限は ${number(limit)} 文字です。`,
+  },
   slides: {
     choose: 'ファイルを選択',
     limits: (pages, megabytes) =>
@@ -3605,6 +3665,8 @@ export const live: LiveTexts = {
       `サーバーに次のフォントがないため、スライドの見た目が変わることがあります：${fonts}。フォントを保つには、ファイルをPDFに書き出してください。`,
   },
   roomNews: {
+    notesShown: 'メモが全員に表示されています。',
+    notesHidden: 'メモの全員への表示が終了しました。',
     sharing: (name) => `${name}が画面を共有しています。`,
     notSharing: (name) => `${name}が画面共有を停止しました。`,
     resumed: '会議が再開されました。',

@@ -559,6 +559,7 @@ export const call: CallTexts = {
       camera: 'Ativar a própria câmera',
       ask: 'Fazer perguntas',
       ask_anonymously: 'Fazer perguntas anônimas',
+      edit_notes: 'Editar as notas',
       see_attendees: 'Ver os outros participantes',
       join_unmuted: 'Os participantes entram silenciados',
     },
@@ -815,6 +816,7 @@ export const call: CallTexts = {
     tooLarge: (limit) => `Este arquivo é grande demais. O limite é de ${limit}. Escolha um menor ou compacte-o.`,
     notAccepted: 'O compartilhamento de arquivos está desativado neste servidor. Fale com o administrador.',
   },
+  notes: { title: 'Notas' },
   whiteboards: {
     title: 'Quadros brancos',
     none: 'Desenhe, escreva e reúna ideias com todos na reunião.',
@@ -891,6 +893,7 @@ export const call: CallTexts = {
       breakouts: 'As chamadas nas salas têm criptografia de ponta a ponta. Os nomes das salas, não.',
       passphrase: 'As pessoas também precisam da frase secreta. Envie-a separadamente.',
       whiteboards: 'Os desenhos não têm criptografia de ponta a ponta.',
+      notes: 'As notas não têm criptografia de ponta a ponta.',
     },
     messages: {
       clear: 'Sem criptografia',
@@ -918,7 +921,7 @@ export const call: CallTexts = {
       showPassphrase: 'Mostrar frase secreta',
       limits: 'O que não é criptografado',
       notEncrypted:
-        'O servidor vê quem participa e quem está falando, além de nomes, arquivos, votações, perguntas, quadros brancos, reações, legendas manuais e mensagens para a sala de espera. A gravação e as legendas automáticas não estão disponíveis.',
+        'O servidor vê quem participa e quem está falando, além de nomes, arquivos, votações, perguntas, quadros brancos, notas, reações, legendas manuais e mensagens para a sala de espera. A gravação e as legendas automáticas não estão disponíveis.',
       removal: 'Depois que um anfitrião remove alguém, todas as pessoas que chegarem precisam ser admitidas.',
       leaveAndChange: 'Sair e usar outro link ou frase secreta',
     },
@@ -961,7 +964,7 @@ export const call: CallTexts = {
       keepCopy:
         'Guarde uma cópia: essa informação fica só neste navegador, até você sair da conta, e não pode ser recuperada.',
       limits:
-        'A gravação, as legendas automáticas e a transmissão ficam desativadas. Nomes, arquivos, votações, perguntas e quadros brancos não são criptografados.',
+        'A gravação, as legendas automáticas e a transmissão ficam desativadas. Nomes, arquivos, votações, perguntas, notas e quadros brancos não são criptografados.',
       fixedWhileLive: 'Não é possível ativar ou desativar a criptografia com a reunião em andamento.',
       newSecret: 'Começar com uma nova chave',
       newSecretHint:
@@ -1530,6 +1533,7 @@ export const portal: PortalTexts = {
       'poll.': 'Votações',
       'question.': 'Perguntas',
       'whiteboard.': 'Quadros brancos',
+      'notes.': 'Notas',
       'breakout_rooms.': 'Salas simultâneas',
       'account.': 'Contas',
       'person.': 'Dados pessoais',
@@ -1628,6 +1632,8 @@ export const portal: PortalTexts = {
       'whiteboard.create': 'Criou um quadro branco',
       'whiteboard.update': 'Alterou as configurações de um quadro branco',
       'whiteboard.delete': 'Excluiu um quadro branco',
+      'notes.update': 'Mostrou ou ocultou notas',
+      'notes.delete': 'Excluiu notas',
       'breakout_rooms.create': 'Criou salas simultâneas',
       'breakout_rooms.update': 'Abriu, fechou ou alterou salas simultâneas',
       'breakout_rooms.rename': 'Renomeou uma sala simultânea',
@@ -2276,10 +2282,12 @@ export const portal: PortalTexts = {
       polls: 'Votações',
       questions: 'Perguntas',
       whiteboards: 'Quadros brancos',
+      notes: 'Notas',
       transcript: 'Transcrição',
       quality: 'Qualidade',
     },
     gone: 'Não há mais nada aqui',
+    downloadMarkdown: 'Baixar como Markdown',
     someone: 'Alguém',
     nothing: 'Nada mais para mostrar',
     nothingHint:
@@ -3449,6 +3457,35 @@ export const portal: PortalTexts = {
 };
 
 export const live: LiveTexts = {
+  notesPanel: {
+    label: 'Notas compartilhadas',
+    status: { loading: 'Abrindo as notas…', saved: 'Salvo', saving: 'Salvando…', offline: 'Sem conexão' },
+    offline: 'Suas alterações serão salvas quando a conexão voltar. Mantenha esta página aberta.',
+    savedAgain: 'As notas estão salvas.',
+    tryAgain: 'Tentar novamente',
+    readOnly: {
+      edit_notes: 'O anfitrião bloqueou as notas para os participantes.',
+      chat: 'Os participantes não podem editar as notas enquanto não puderem enviar mensagens no chat.',
+      see_attendees: 'Os participantes não podem editar as notas enquanto não puderem ver uns aos outros.',
+    },
+    show: 'Mostrar para todos',
+    hide: 'Ocultar para todos',
+    lock: 'Bloquear para os participantes',
+    unlock: 'Desbloquear para os participantes',
+    download: 'Baixar como Markdown',
+    delete: 'Excluir as notas',
+    deleteQuestion: 'Excluir as notas para todos?',
+    deleteHint: 'Esta ação não pode ser desfeita.',
+    refused: 'Suas últimas alterações nas notas não foram salvas',
+    copy: 'Copiar minha versão',
+    copied: 'Copiado',
+    dismiss: 'Descartar',
+    errors: {
+      ACCESS_DENIED: 'Você não pode editar as notas no momento.',
+      NOTES_FULL: 'As notas atingiram o tamanho máximo.',
+      NOTES_NOT_FOUND: 'As notas foram excluídas ou fechadas, ou você mudou de sala.',
+    },
+  },
   roomPanel: {
     create: {
       intro:
@@ -3689,6 +3726,29 @@ export const live: LiveTexts = {
       noPolls: 'desativar as enquetes',
     },
   },
+  notesEditor: {
+    toolbar: 'Formatação',
+    tools: {
+      paragraph: 'Texto normal',
+      heading1: 'Título 1',
+      heading2: 'Título 2',
+      heading3: 'Título 3',
+      bullet: 'Lista com marcadores',
+      ordered: 'Lista numerada',
+      bold: 'Negrito',
+      italic: 'Itálico',
+      link: 'Link',
+      undo: 'Desfazer',
+      redo: 'Refazer',
+    },
+    turned: (tool, state) => (state === 'on' ? `${tool}: ativado` : `${tool}: desativado`),
+    address: 'Endereço da web ou de e-mail',
+    linkHint: 'Para abrir um link nas notas, clique nele ou posicione o cursor nele e pressione Alt + Enter.',
+    badAddress: 'Digite um endereço da web ou de e-mail, sem espaços.',
+    saveLink: 'Salvar link',
+    removeLink: 'Remover link',
+    tooLong: (limit) => `Nada foi colado porque o texto é longo demais. O limite de caracteres é ${number(limit)}.`,
+  },
   slides: {
     choose: 'Escolher um arquivo',
     limits: (pages, megabytes) =>
@@ -3753,6 +3813,8 @@ export const live: LiveTexts = {
       `O servidor não tem estas fontes, então os slides podem ficar diferentes: ${fonts}. Para mantê-las, exporte o arquivo como PDF.`,
   },
   roomNews: {
+    notesShown: 'As notas estão sendo mostradas para todos.',
+    notesHidden: 'As notas não estão mais sendo mostradas para todos.',
     sharing: (name) => `${name} está compartilhando a tela.`,
     notSharing: (name) => `${name} parou de compartilhar a tela.`,
     resumed: 'A reunião continua.',

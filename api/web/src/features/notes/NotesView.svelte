@@ -1,0 +1,160 @@
+<script lang="ts">
+  // The open notes with their status and actions, in the panel or on the stage.
+  import { canModerate, isPermitted, mayEditNotes } from '@plenary/client';
+  import { onMount, type Snippet, untrack } from 'svelte';
+
+  import { Copier } from '../../ui/copier.svelte';
+  import IconButton from '../../ui/IconButton.svelte';
+  import { returnFocus } from '../../ui/keep-focus';
+  import type { Notices } from '../../ui/notices.svelte';
+  import { saveFile } from '../../ui/save-file';
+  import { everyoneText } from '../moderation/en';
+  import type { Permissions } from '../moderation/permissions.svelte';
+  import type { Roster } from '../participants/roster.svelte';
+  import { NotesConnection, notesErrorMessage } from './connection.svelte';
+  import { notesText } from './en';
+  import { notesPanelText as words } from './en-live';
+  import type { NotesState } from './notes.svelte';
+  import NotesEditor from './NotesEditor.svelte';
+
+  interface Props {
+    notes: NotesState;
+    roster: Roster;
+    permissions: Permissions;
+    notices: Notices;
+    /** Comes before the status. */
+    heading?: Snippet;
+  }
+
+  let { notes, roster, permissions, notices, heading }: Props = $props();
+
+  const connection = untrack(() => (notes.connection ??= new NotesConnection(notes.meeting, notices)));
+  onMount(() => connection.use());
+  const copier = new Copier(words.copy);
+
+  const { meeting, current } = $derived(notes);
+  const { settings } = $derived(permissions);
+  const { doc, status, error, refused } = $derived(connection);
+  const isHost = $derived(canModerate(roster.self));
+  const isEditable = $derived(mayEditNotes(settings, roster.self));
+  /** What keeps attendees from editing. Hosts see it too. */
+  const obstacle = $derived(
+    (['see_attendees', 'chat', 'edit_notes'] as const).find((name) => !isPermitted(name, settings, undefined)),
+  );
+  const isLocked = $derived(obstacle !== undefined);
+  const isLockedByPolicy = $derived(
+    obstacle === 'edit_notes' && settings.policy?.locked.includes('attendee_permissions.edit_notes') === true,
+  );
+
+  function run(title: string, request: Promise<void>): void {
+    request.catch((cause: unknown) => notices.show({ key: 'action', title, text: notesErrorMessage(cause) }));
+  }
+
+  async function download(id: string): Promise<void> {
+    saveFile(await meeting.notes.markdown(id), `${meeting.title} ${current?.room_name ?? notesText.title}.md`);
+  }
+</script>
+
+<div class="bar flex-row">
+  {@render heading?.()}
+  <span class="panel-hint truncate flex-fill" data-testid="notes-status" data-status={status}>
+    {error === undefined ? words.status[status] : ''}
+  </span>
+  {#if current && (isHost || permissions.denial('share_screen') === undefined)}
+    {@const label = current.shown ? words.hide : words.show}
+    <IconButton
+      icon={current.shown ? 'close' : 'screen'}
+      {label}
+      testid="notes-show"
+      onclick={() => run(label, current.shown ? meeting.notes.hide(current.id) : meeting.notes.show(current.id))}
+    />
+  {/if}
+  {#if isHost}
+    {@const label = isLocked ? words.unlock : words.lock}
+    <IconButton
+      icon={isLocked ? 'lock' : 'unlock'}
+      {label}
+      disabled={isLockedByPolicy || (isLocked && obstacle !== 'edit_notes')}
+      testid="notes-lock"
+      onclick={() => run(label, meeting.hostControls.permit('edit_notes', isLocked))}
+    />
+  {/if}
+  {#if current}
+    <IconButton
+      icon="download"
+      label={words.download}
+      testid="notes-download"
+      onclick={() => run(words.download, download(current.id))}
+    />
+  {/if}
+</div>
+<div role="status">
+  {#if obstacle && (isHost || !isEditable)}
+    <p class="panel-hint" data-testid="notes-read-only">
+      {isLockedByPolicy ? everyoneText.lockedByPolicy : words.readOnly[obstacle]}
+    </p>
+  {/if}
+</div>
+{#if status === 'offline' && isEditable}<p class="warn-colours">{words.offline}</p>{/if}
+{#if refused}
+  <div class="problem warn-colours" data-testid="notes-refused" {@attach returnFocus}>
+    <p><strong>{words.refused}</strong><br />{refused.reason}</p>
+    <div class="wrap-row">
+      <button
+        type="button"
+        class="button small"
+        data-testid="notes-copy"
+        onclick={() => void copier.copy(refused.text)}
+      >
+        {copier.isCopied ? words.copied : words.copy}
+      </button>
+      <button type="button" class="button plain small" data-testid="notes-dismiss" onclick={() => connection.dismiss()}>
+        {words.dismiss}
+      </button>
+    </div>
+  </div>
+{/if}
+{#if error !== undefined}
+  <div class="problem" {@attach returnFocus}>
+    <p role="alert" data-testid="notes-error">{error}</p>
+    <button type="button" class="button plain small" data-testid="notes-retry" onclick={() => void connection.open()}>
+      {words.tryAgain}
+    </button>
+  </div>
+{:else if doc}
+  <div class="editor flex-column">
+    {#key doc}<NotesEditor {doc} {isEditable} label={words.label} />{/key}
+  </div>
+{/if}
+
+<style>
+  .bar {
+    flex: none;
+    gap: 0.25rem;
+    min-height: 44px;
+    padding-inline: 1rem 0.4rem;
+    border-bottom: 1px solid var(--line);
+  }
+
+  .bar :global(:disabled) {
+    opacity: 0.5;
+  }
+
+  p {
+    padding: 0.4rem 1rem;
+    font-size: 0.86rem;
+  }
+
+  .problem {
+    padding: 0.5rem 1rem;
+  }
+
+  .problem p {
+    padding: 0 0 0.4rem;
+  }
+
+  .editor {
+    flex: 1;
+    min-height: 0;
+  }
+</style>
