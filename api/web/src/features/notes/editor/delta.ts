@@ -13,6 +13,13 @@ export interface Run {
   attributes?: Attributes;
 }
 
+/** A line that is being read. */
+interface Draft {
+  kind: Kind;
+  spans: Required<Run>[];
+  key: string;
+}
+
 /** Adds a run to a line's key. Two lines of one kind with the same key are equal. */
 const keyOf = (text: string, { bold, italic, link }: Attributes): string =>
   `${bold === true ? 'b' : ''}${italic === true ? 'i' : ''}${typeof link === 'string' ? link : ''}\n${text}\n`;
@@ -20,12 +27,13 @@ const keyOf = (text: string, { bold, italic, link }: Attributes): string =>
 const keys = new WeakMap<Node, string>();
 
 function keyOfLine({ node }: Line): string {
-  const key = keys.get(node) ?? node.children.map((text) => keyOf(text.textContent, attributesOf(text))).join('');
-  keys.set(node, key);
+  let key = keys.get(node);
+  if (key === undefined)
+    keys.set(node, (key = node.children.map((text) => keyOf(text.textContent, attributesOf(text))).join('')));
   return key;
 }
 
-export function marksOf({ bold, italic, link }: Attributes): Mark[] {
+function marksOf({ bold, italic, link }: Attributes): Mark[] {
   return [
     ...(isAddress(link) ? [schema.marks.link.create({ href: link })] : []),
     ...(bold === true ? [schema.marks.bold.create()] : []),
@@ -50,25 +58,31 @@ export function breakOf(kind: Kind): Required<Run> {
 
 /** Reads a whole text. It reuses the nodes of `known`, so that the view needn't compare unchanged lines. */
 export function linesFrom(runs: readonly Run[], known: readonly Line[] = []): Line[] {
-  const reusable = new Map(known.map((line) => [keyOfLine(line), line]));
-  const lines: Line[] = [];
-  let spans: [string, Attributes][] = [];
-  let key = '';
-  const endLine = (kind: Kind): void => {
-    const line = reusable.get(key);
-    const content = (): Node[] => spans.map(([text, attributes]) => schema.text(text, marksOf(attributes)));
-    lines.push(line?.kind === kind ? line : createLine(kind, content()));
-    [spans, key] = [[], ''];
-  };
+  const begin = (): Draft => ({ kind: 'paragraph', spans: [], key: '' });
+  let draft = begin();
+  const drafts = [draft];
   for (const { insert, attributes = {} } of runs)
-    for (const [index, text] of insert.split('\n').entries()) {
-      if (index > 0) endLine(kindFrom(attributes));
-      if (text === '') continue;
-      spans.push([text, attributes]);
-      key += keyOf(text, attributes);
-    }
-  endLine('paragraph');
-  return lines;
+    insert.split('\n').forEach((text, index) => {
+      if (index > 0) {
+        draft.kind = kindFrom(attributes);
+        drafts.push((draft = begin()));
+      }
+      if (text === '') return;
+      draft.spans.push({ insert: text, attributes });
+      draft.key += keyOf(text, attributes);
+    });
+  return drafts.map(({ kind, spans, key }, index) => {
+    const isEqual = (line: Line | undefined): boolean => line?.kind === kind && keyOfLine(line) === key;
+    // An unchanged line is nearly always as far from the start, or from the end, as it was.
+    const same = [known[index], known[index + known.length - drafts.length]].find(isEqual);
+    return (
+      same ??
+      createLine(
+        kind,
+        spans.map(({ insert, attributes }) => schema.text(insert, marksOf(attributes))),
+      )
+    );
+  });
 }
 
 /** The runs of the lines, without a line break after the last one. */

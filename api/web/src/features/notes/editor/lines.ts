@@ -27,9 +27,17 @@ export function kindOf({ type, attrs }: Node): Kind {
   return (type === schema.nodes.heading ? `heading${String(attrs['level'])}` : type.name) as Kind;
 }
 
-/** The lines, each with the position and the offset of its first character. */
-export function linesOf(doc: Node): (Line & { position: number; offset: number })[] {
-  const lines: ReturnType<typeof linesOf> = [];
+/** A line with the position and the offset of its first character. */
+type PlacedLine = Line & { position: number; offset: number };
+
+/** Each edit asks for the lines of a document several times. */
+const linesByDoc = new WeakMap<Node, readonly PlacedLine[]>();
+
+export function linesOf(doc: Node): readonly PlacedLine[] {
+  const cached = linesByDoc.get(doc);
+  if (cached !== undefined) return cached;
+  const lines: PlacedLine[] = [];
+  linesByDoc.set(doc, lines);
   let offset = 0;
   doc.forEach((block, start) => {
     const kind = kindOf(block);

@@ -62,6 +62,10 @@ export class NotesView {
           // ProseMirror would swallow Escape, which closes the panel.
           return event.key === 'Escape';
         },
+        // A tool has replaced the element that had the caret. ProseMirror would put the caret back only after a delay.
+        focus: (view, { relatedTarget }) => {
+          if (relatedTarget instanceof Element && relatedTarget.closest('[role=toolbar]') !== null) view.focus();
+        },
         // The browser's own history, in its menus and on phones, knows nothing of other people's edits.
         beforeinput: (_, event) => {
           if (!event.inputType.startsWith('history')) return false;
@@ -165,8 +169,9 @@ export class NotesView {
   /** Browsers report a move of the caret late. An edit of someone else in between would put the caret back. */
   #visibleSelection(): Selection {
     const view = this.#view;
+    if (view.composing || !view.hasFocus()) return view.state.selection;
     const { anchorNode, anchorOffset = 0, focusNode, focusOffset = 0 } = getSelection() ?? {};
-    if (view.composing || !anchorNode || !focusNode || !view.dom.contains(anchorNode) || !view.dom.contains(focusNode))
+    if (!anchorNode || !focusNode || !view.dom.contains(anchorNode) || !view.dom.contains(focusNode))
       return view.state.selection;
     const resolve = (node: Node, offset: number) => view.state.doc.resolve(view.posAtDOM(node, offset));
     return TextSelection.between(resolve(anchorNode, anchorOffset), resolve(focusNode, focusOffset));

@@ -19,6 +19,10 @@ function bytesOf(change: Change): number {
   return formats + ITEM_BYTES + ('insert' in change ? 3 * change.insert.length : 0);
 }
 
+/** Other changes begin a new undo step. An input method inserts a few characters at a time. */
+const isTyping = (change: Change): boolean =>
+  'delete' in change || ('insert' in change && /^.{1,8}$/u.test(change.insert));
+
 function batchesOf(changes: readonly Change[]): Change[][] {
   const batches: Change[][] = [];
   let room = 0;
@@ -58,7 +62,7 @@ export class Writer {
     // Yjs undoes quick changes in one transaction, which only small ones fit into.
     const isLarge = changes.reduce((sum, change) => sum + bytesOf(change), 0) > UPDATE_BYTES / 16;
     for (const batch of batches) {
-      if (isLarge) this.history.stopCapturing();
+      if (isLarge || !batch.every(isTyping)) this.history.stopCapturing();
       this.history.doc.transact(() => deltasOf(batch).forEach((delta) => this.#text.applyDelta(delta)), this);
       if (isLarge) this.history.undoStack.at(-1)?.meta.set(EDIT, edit);
     }
