@@ -83,7 +83,7 @@ export {
 export { mayEditNotes, type Notes, type NotesEvents } from './features/notes/notes';
 export type { NotesStatus, OpenNotes, OpenNotesEvents } from './features/notes/open-notes';
 export type { Yjs, YjsDoc } from './features/notes/yjs';
-export type { NotesDetails } from './rest/generated';
+export type { NotesLine, NotesView } from './rest/generated';
 export type { ReceivedMedia, ReceivedSlot, ReceivedStream } from './media/received';
 export { Meeting } from './meeting';
 export type { MeetingEvents, Notifications } from './meeting-events';

@@ -2,7 +2,7 @@
 import { Emitter } from '../../events';
 import type { Meeting } from '../../meeting';
 import type { MeetingSettings, Member, NotesInfo } from '../../protocol/messages';
-import type { NotesDetails } from '../../rest/generated';
+import type { NotesView } from '../../rest/generated';
 import { isPermitted } from '../moderation/hosts';
 import type { OpenNotes } from './open-notes';
 import type { Yjs, YjsDoc } from './yjs';
@@ -52,7 +52,7 @@ export class Notes extends Emitter<NotesEvents> {
   }
 
   /** The text of notes, as formatted lines. This needs no Yjs. */
-  async get(notes: string): Promise<NotesDetails> {
+  async get(notes: string): Promise<NotesView> {
     return this.meeting.rest('GET', pathOf(notes));
   }
 

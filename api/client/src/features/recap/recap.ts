@@ -6,7 +6,7 @@ import type {
   AttendanceList,
   HeldOccurrence,
   HeldOccurrenceList,
-  NotesDetails,
+  NotesView,
   SeriesAttendance,
   SharedFile,
   StoredRecording,
@@ -139,7 +139,7 @@ export class Recap {
     return (await this.#page('notes', period)).items;
   }
 
-  readNotes(notes: string): Promise<NotesDetails> {
+  readNotes(notes: string): Promise<NotesView> {
     return this.#get(`notes/${notes}`);
   }
 

@@ -30,6 +30,7 @@ beforeEach(() => {
     roster: { self: { role: 'attendee' } },
     breakouts: { rooms: [] },
     captions: {},
+    notes: { current: {} },
     view: {},
     sound: {},
     notices: new Notices(),

@@ -1,10 +1,8 @@
 <script lang="ts">
   // Notes as plain markup, without Yjs or the editor. Their headings rank below that of a card.
-  import type { NotesDetails } from '@plenary/client';
+  import type { NotesLine } from '@plenary/client';
 
-  type Line = NotesDetails['lines'][number];
-
-  let { lines }: { lines: readonly Line[] } = $props();
+  let { lines }: { lines: readonly NotesLine[] } = $props();
 
   /** A kind from a later version is shown as a paragraph. */
   const TAGS: Partial<Record<string, string>> = { heading1: 'h3', heading2: 'h4', heading3: 'h5' };
@@ -14,7 +12,7 @@
 
   /** The runs of lines of the same kind. */
   const runs = $derived.by(() => {
-    const found: { kind: string; lines: Line[] }[] = [];
+    const found: { kind: string; lines: NotesLine[] }[] = [];
     for (const line of lines) {
       const last = found.at(-1);
       if (last?.kind === line.kind) last.lines.push(line);
@@ -24,7 +22,7 @@
   });
 </script>
 
-{#snippet block(tag: string, { spans }: Line)}
+{#snippet block(tag: string, { spans }: NotesLine)}
   <svelte:element this={tag} dir="auto">
     {#each spans as { text, bold, italic, link }, index (index)}
       {#if link && SAFE_LINK.test(link)}

@@ -20,7 +20,7 @@ it("sends the user of a platform's expired link back to their course", async () 
   history.replaceState(null, '', '#share=share_a.b.c');
   server.refuse(route, 401, { code: 'TOKEN_EXPIRED' });
   render(Recordings, { meeting, recording: 'recording_1' });
-  await screen.findByText('Open the recording again from your course.');
+  await screen.findByText(/^Open the recording again from your course\./u);
   expect(server.headers.get(route)?.get('authorization')).toBe('Bearer share_a.b.c');
   expect(document.querySelector('main [data-testid=sign-in]')).toBeNull();
 });
