@@ -231,6 +231,27 @@ test('a frame on the same site keeps its devices through a reload, and uses no c
   assert.equal((await eventOf(page, 'left')).reason, 'left');
 });
 
+test('an element that is moved continues its call, and one that is removed leaves it', async (t) => {
+  const { url } = await newLink();
+  const links = `/api/meeting/${/meeting_\w+/u.exec(url)[0]}/join-links`;
+  const other = await post(dev.origin, links, { user_id: 'bob', name: 'Bob', role: 'host' }, dev.key);
+  const [ada, bob] = [await open(t, await serve(t, element(url))), await open(t, await serve(t, element(other.url)))];
+  for (const page of [ada, bob]) await join(page);
+  await bob.evaluate(() => document.querySelector('plenary-meeting').addEventListener('participants', ({ detail }) => (window.count = detail.count)));
+
+  await ada.evaluate(() => {
+    window.events = [];
+    document.body.append(document.querySelector('plenary-meeting'));
+  });
+  await eventOf(ada, 'joined');
+  assert.notEqual(await bob.evaluate(() => window.count), 1);
+
+  await ada.evaluate(() => document.querySelector('plenary-meeting').remove());
+  // The node itself would keep her place for 30 seconds.
+  await bob.waitForFunction(() => window.count === 1, undefined, { timeout: 20_000, polling: 100 });
+  await eventually('the hidden frame is gone', ada, () => document.querySelector('iframe') === null);
+});
+
 test('a tab keeps the user of its link, until the key is revoked', async (t) => {
   const { id, key } = await post(dev.origin, '/api/keys', { name: 'Courses', application: 'courses' }, dev.admin);
   const { url } = await newLink({ ...dev, key }, { return_url: 'http://localhost/course' });

@@ -1,4 +1,5 @@
 // `<plenary-meeting src="LINK">`: the web client's call in a frame.
+import { leaveWithoutElement } from './departure';
 import { saveState, takeState } from './kept-state';
 import type { EmbedEvents, FrameMessage, ParentMessage } from './messages';
 import { deviceProblem, originProblem, setupProblem, silentFrame, type Problem } from './problems';
@@ -85,7 +86,10 @@ export class PlenaryMeetingElement extends Base {
   /** @internal */
   disconnectedCallback(): void {
     // An element that was only moved continues its call.
-    if (!this.isConnected) this.#state = undefined;
+    if (!this.isConnected) {
+      if (this.#frame !== undefined && this.#state !== undefined) leaveWithoutElement(this.#frame.src, this.#state);
+      this.#state = undefined;
+    }
     this.#restart();
   }
 
