@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 import { eventually, join, receivesMedia } from './lib/browser.mjs';
-import { fileMaker, fileWith, RARE_FONT } from './lib/office.mjs';
+import { fileMaker, fileWith, hugePicture, RARE_FONT } from './lib/office.mjs';
 import { chooseFile, colourOf, dropFile, pdfFile } from './lib/pdf.mjs';
 import { byId, click, says } from './lib/steps.mjs';
 import { fromMore, isGone, joinAsHost, schedule, showsNumbers, showsSlide, story, turn } from './lib/stories.mjs';
@@ -26,6 +26,8 @@ async function prepare({ host, look }, make) {
     [fileWith('Cut.pptx', whole.buffer.subarray(0, 3000)), "couldn't be converted"],
     [fileWith('Sheet.xls', [0xd0, 0xcf, 0x11, 0xe0, ...Buffer.alloc(2000)]), "type of file can't be presented"],
     [fileWith('Cut.png', (await make.picture('Whole.png', 'red')).buffer.subarray(0, 20)), 'Cut.png is damaged'],
+    [await make.nestedText('Nested.odt', 100_000), "couldn't be converted"],
+    [hugePicture('Huge.png'), 'Huge.png is damaged or too large'],
     [[whole, pdfFile(1)], 'one document at a time'],
   ];
   for (const [files, words] of refusals) {
@@ -49,6 +51,7 @@ async function presentDropped(host, attendee, file) {
   await byId(host, 'present-dropped', ':enabled').waitFor();
   await click(host, 'present-dropped');
   await says(attendee, 'slides-tile', file.name.split('.')[0]);
+  await isGone(host, 'dropped-slides');
 }
 
 story('a teacher presents what they have', async (site, t) => {

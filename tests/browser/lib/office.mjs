@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { crc32, deflateSync } from 'node:zlib';
 
 const run = promisify(execFile);
 
@@ -27,6 +28,19 @@ function flatDocument(kind, body) {
 
 export const fileWith = (name, content) => ({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(content) });
 
+/** A small PNG whose pixels would take 3.6 GB. */
+export function hugePicture(name) {
+  const side = 30_000;
+  const word = (number) => Buffer.from(number.toString(16).padStart(8, '0'), 'hex');
+  const chunk = (type, data) => {
+    const body = Buffer.concat([Buffer.from(type), data]);
+    return Buffer.concat([word(data.length), body, word(crc32(body))]);
+  };
+  const head = Buffer.concat([word(side), word(side), Buffer.from([1, 0, 0, 0, 0])]);
+  const rows = deflateSync(Buffer.alloc(side * (1 + side / 8)));
+  return fileWith(name, Buffer.concat([Buffer.from('89504e470d0a1a0a', 'hex'), chunk('IHDR', head), chunk('IDAT', rows), chunk('IEND', Buffer.alloc(0))]));
+}
+
 /** Makes files in a folder that is deleted after the test. */
 export async function fileMaker(t) {
   const folder = await mkdtemp(join(tmpdir(), 'plenary-office-'));
@@ -49,6 +63,16 @@ export async function fileMaker(t) {
       const file = await save(name, 'fodt', flatDocument('text', `${paragraph('Page 1')}<text:section text:name="linked">${source}<text:p/></text:section>`));
       await writeFile(join(folder, 'secret.txt'), secret);
       return file;
+    },
+    /** A text with this many tables inside each other. */
+    async nestedText(name, depth) {
+      await save(name, 'fodt', flatDocument('text', paragraph('Page 1')));
+      await run('python3', ['-m', 'zipfile', '-e', name, 'parts'], { cwd: folder });
+      const [open, close] = ['<table:table><table:table-column/><table:table-row><table:table-cell>', '</table:table-cell></table:table-row></table:table>'];
+      const content = join(folder, 'parts/content.xml');
+      await writeFile(content, (await readFile(content, 'utf8')).replace('</office:text>', `${open.repeat(depth)}${close.repeat(depth)}</office:text>`));
+      await run('python3', ['-m', 'zipfile', '-c', `../${name}`, 'mimetype', 'content.xml', 'styles.xml', 'META-INF'], { cwd: join(folder, 'parts') });
+      return read(name);
     },
     async picture(name, colour) {
       await run('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `color=${colour}:s=320x180,format=rgba`, '-frames:v', '1', name], { cwd: folder });

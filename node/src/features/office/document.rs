@@ -16,9 +16,12 @@ use zip::ZipArchive;
 /// The maximum size of a ZIP file's directory, which is read into memory. That is enough for 20,000 parts.
 const DIRECTORY_BYTES_MAX: usize = 2_000_000;
 
-/// Fonts are looked for in this many bytes of XML, and this many are named.
+/// This many bytes of XML are read, and this many fonts are named.
 const XML_BYTES_MAX: u64 = 20_000_000;
 const FONTS_MAX: usize = 20;
+
+/// LibreOffice takes minutes for XML that is nested much deeper. Real documents have a few dozen levels.
+const DEPTH_MAX: usize = 500;
 
 /// The parts that name fonts, by the start of their path.
 const WITH_FONTS: [&str; 7] = [
@@ -105,15 +108,36 @@ impl Document {
             Some(_) | None => return Err(ConversionError::OtherType),
         };
         let mut fonts = BTreeSet::new();
-        for name in names.iter().filter(|name| WITH_FONTS.iter().any(|start| name.starts_with(start))) {
-            for font in fonts_in(&read(name)) {
+        let (with_fonts, others): (Vec<_>, Vec<_>) = (names.iter().filter(|name| name.ends_with("xml")))
+            .partition(|name| WITH_FONTS.iter().any(|start| name.starts_with(start)));
+        for name in with_fonts {
+            let xml = read(name);
+            if is_too_deep(&xml) {
+                return Err(ConversionError::Damaged);
+            }
+            for font in fonts_in(&xml) {
                 if fonts.len() < FONTS_MAX {
                     fonts.insert(font);
                 }
             }
         }
+        if others.into_iter().any(|name| is_too_deep(&read(name))) {
+            return Err(ConversionError::Damaged);
+        }
         Ok(Self { filter, fonts })
     }
+}
+
+fn is_too_deep(xml: &[u8]) -> bool {
+    let mut depth = 0_usize;
+    xml.array_windows().any(|pair| {
+        match pair {
+            b"</" | b"/>" => depth = depth.saturating_sub(1),
+            [b'<', next] if !b"?!".contains(next) => depth += 1,
+            _ => {}
+        }
+        depth > DEPTH_MAX
+    })
 }
 
 /// The fonts for Latin text. Those for other scripts are mostly defaults that no text uses.
@@ -204,6 +228,9 @@ mod tests {
         );
         let parts = (0..2_500).map(|number| (format!("ppt/presentation{number:01000}"), String::new()));
         assert!(zip_of(parts).unwrap_err().contains("damaged"));
+        assert!(read(&[slides, ("content.xml", &"<g>".repeat(501))]).unwrap_err().contains("damaged"));
+        assert!(read(&[slides, ("content.xml", &"<g><p/><!-- --></g>".repeat(501))]).is_ok());
+        assert!(read(&[slides, ("ppt/slideMasters/slideMaster1.xml", &"<g>".repeat(501))]).is_err());
         let name: Vec<u8> = "EncryptedPackage".bytes().flat_map(|byte| [byte, 0]).collect();
         let compound = [&[1; 512][..], &name, &[0; 96]].concat();
         assert!(matches!(Document::read_compound(&compound[..]), Err(ConversionError::Encrypted)));
