@@ -254,6 +254,10 @@ proptest! {
     ) {
         let (mut log, mut objects) = (Log::with_users(), Objects::default());
         let series = NewMeeting { meeting_type: MeetingType::Recurring, ..new_meeting(2) };
+        // The API records each user before they can create a meeting.
+        let (tenant, id, name, seen_at) = (campus(), series.creator.clone(), String::new(), log.state.now());
+        let creator = crate::model::Person { tenant, id, name, email: None, other_emails: vec![], user_type: None, image: None, seen_at };
+        log.run(Command::UpdatePerson(Arc::new(creator)));
         log.run(Command::CreateMeeting(Arc::new(series)));
         log.run(Command::StartMeeting { meeting: meeting(2) });
         let (mut plain, mut archiving) = (log.state.clone(), log.state);
