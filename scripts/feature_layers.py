@@ -24,7 +24,7 @@ LAYERS = [
     "people quality reactions",
     "agenda calendar_feeds mail",
     "webhooks",
-    "chat+files+whiteboards polls questions streams",
+    "chat+files+whiteboards notes polls questions streams",
     "attendance placement",
     "breakouts+captions+codes+livekit+meetings+moderation+participants+platforms+policies+recordings",
     "accounts registrations stays webinars",

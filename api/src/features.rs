@@ -23,6 +23,7 @@ pub mod mail;
 pub mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
+pub(crate) mod notes;
 pub(crate) mod participants;
 pub(crate) mod platforms;
 pub(crate) mod policies;
@@ -103,6 +104,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Recordings", recordings::shares::endpoints()),
         tagged("Registrations", registrations::routes::endpoints()),
         tagged("Scheduling", scheduling::routes::endpoints()),
+        tagged("Shared notes", notes::routes::endpoints()),
         tagged("Streams", streams::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),
         tagged("Webinars", webinars::routes::endpoints()),
@@ -124,6 +126,7 @@ pub(crate) fn state(limits: Limits, whiteboards: Whiteboards) -> Extensions {
     state.insert(Arc::new(Playbacks::default()));
     state.insert(Arc::new(SlideCache::default()));
     state.insert(Arc::new(Downloads::default()));
+    state.insert(Arc::new(notes::SharedNotes::default()));
     state.insert(Arc::new(whiteboards));
     state
 }
@@ -139,6 +142,7 @@ impl From<FeatureRejection> for Problem {
             FeatureRejection::Handover(rejection) => rejection.into(),
             FeatureRejection::LiveKit(rejection) => rejection.into(),
             FeatureRejection::Mail(rejection) => rejection.into(),
+            FeatureRejection::Notes(rejection) => rejection.into(),
             FeatureRejection::Policy(rejection) => rejection.into(),
             FeatureRejection::Poll(rejection) => rejection.into(),
             FeatureRejection::Question(rejection) => rejection.into(),

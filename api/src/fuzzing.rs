@@ -59,6 +59,12 @@ pub fn store_element(element: Map<String, Value>) -> Option<String> {
     Some(text)
 }
 
+/// The Markdown of an update of shared notes, before and after its author is erased. `None` if it is refused.
+#[must_use]
+pub fn export_notes(update: &[u8]) -> Option<[String; 2]> {
+    crate::features::notes::markdown_of_update(update)
+}
+
 /// The SVG of a whiteboard, without the content of its images and fonts.
 #[must_use]
 pub fn draw_picture(elements: &[Value]) -> Vec<u8> {

@@ -1,5 +1,5 @@
 //! The room bus carries transient notices within a meeting: typing indicators, real-time text, data messages, key
-//! messages and whiteboard drawings.
+//! messages, whiteboard drawings and edits of notes.
 //!
 //! A node passes a notice to its own sessions and to the other nodes that serve the meeting. Notices are never stored
 //! or retried, and are dropped if they can't be delivered immediately. Data that must arrive belongs in the directory.
@@ -9,7 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use plenary_directory::model::{ElementId, ElementVersion, MeetingId, NodeId, ParticipantId, RoomId, WhiteboardId};
+use plenary_directory::model::{
+    ElementId, ElementVersion, MeetingId, NodeId, NotesId, ParticipantId, RoomId, WhiteboardId,
+};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc};
 use tokio::time::Instant;
@@ -18,8 +20,8 @@ use tokio::time::Instant;
 /// gets one from every other participant at once.
 const QUEUE_CAPACITY: usize = 256;
 
-/// The maximum number of notices queued for other nodes.
-const OUTGOING_MAX: usize = 256;
+/// The maximum number of notices in a [`Queue`].
+const QUEUED_MAX: usize = 256;
 
 /// The rate limiter charges each notice this much time per KiB, plus `COST_PER_LISTENER` for each receiving session. A
 /// room with 1,000 people on this node thus gets ten notices a second, and a room with twenty gets hundreds.
@@ -78,6 +80,13 @@ pub enum NoticeContent {
         /// The new versions of elements.
         elements: Vec<Element>,
     },
+    /// A participant has edited shared notes. The node adds the edit to its copy, which notifies the sessions.
+    NotesEdited {
+        /// The notes.
+        notes: NotesId,
+        /// A Yjs update, as base64.
+        update: String,
+    },
     /// A notice that only LiveKit clients get.
     LiveKit(LiveKitNotice),
 }
@@ -134,6 +143,7 @@ impl RoomNotice {
                     response.as_ref().map_or(0, |bytes| 4 * bytes.len())
                 }
                 NoticeContent::Data { push } | NoticeContent::TypedLine { push } => push.len(),
+                NoticeContent::NotesEdited { update, .. } => update.len(),
                 NoticeContent::Keys { messages } => messages.iter().map(|one| KEY_ENVELOPE + one.data.len()).sum(),
                 NoticeContent::Drawn { elements, .. } => {
                     elements.iter().map(|one| ENVELOPE + one.json.as_ref().map_or(0, |json| json.len())).sum()
@@ -149,8 +159,38 @@ pub struct RoomBus(Arc<Inner>);
 #[derive(Debug, Default)]
 struct Inner {
     meetings: Mutex<BTreeMap<MeetingId, Meeting>>,
-    outgoing: Mutex<Vec<RoomNotice>>,
-    sent: Notify,
+    outgoing: Queue,
+    /// The edits of notes that other nodes have sent.
+    edits: Queue,
+}
+
+/// Notices for one task, which takes all of them at once.
+#[derive(Debug, Default)]
+struct Queue {
+    notices: Mutex<Vec<RoomNotice>>,
+    pushed: Notify,
+}
+
+impl Queue {
+    fn push(&self, notice: RoomNotice) {
+        let mut notices = self.notices.lock();
+        if notices.len() < QUEUED_MAX {
+            notices.push(notice);
+            self.pushed.notify_one();
+        } else {
+            count_dropped();
+        }
+    }
+
+    async fn take(&self) -> Vec<RoomNotice> {
+        loop {
+            let notices = std::mem::take(&mut *self.notices.lock());
+            if !notices.is_empty() {
+                return notices;
+            }
+            self.pushed.notified().await;
+        }
+    }
 }
 
 /// The sessions on this node that belong to a meeting.
@@ -186,19 +226,21 @@ impl RoomBus {
     /// Sends a notice of a participant on this node.
     pub fn send(&self, notice: RoomNotice, now: Instant) {
         self.deliver(&notice, now);
-        let mut outgoing = self.0.outgoing.lock();
-        if outgoing.len() < OUTGOING_MAX {
-            outgoing.push(notice);
-            self.0.sent.notify_one();
-        } else {
-            count_dropped();
-        }
+        self.forward(notice);
+    }
+
+    /// Sends a notice only to the other nodes.
+    pub(crate) fn forward(&self, notice: RoomNotice) {
+        self.0.outgoing.push(notice);
     }
 
     /// Passes a notice to the sessions on this node. Drawings are skipped: sessions get them from the whiteboards.
     pub fn deliver(&self, notice: &RoomNotice, now: Instant) {
         if matches!(notice.content, NoticeContent::Drawn { .. }) {
             return;
+        }
+        if matches!(notice.content, NoticeContent::NotesEdited { .. }) {
+            return self.0.edits.push(notice.clone());
         }
         let mut meetings = self.0.meetings.lock();
         let Some(meeting) = meetings.get_mut(&notice.meeting) else { return };
@@ -231,13 +273,12 @@ impl RoomBus {
 
     /// Waits for notices from participants on this node that must be forwarded to the other nodes.
     pub async fn outgoing(&self) -> Vec<RoomNotice> {
-        loop {
-            let sent = std::mem::take(&mut *self.0.outgoing.lock());
-            if !sent.is_empty() {
-                return sent;
-            }
-            self.0.sent.notified().await;
-        }
+        self.0.outgoing.take().await
+    }
+
+    /// Waits for edits of notes from other nodes.
+    pub(crate) async fn edited_notes(&self) -> Vec<RoomNotice> {
+        self.0.edits.take().await
     }
 
     /// Subscribes to the notices for a participant. `room` is their current breakout room, if any.

@@ -17,6 +17,7 @@ use tower::ServiceExt;
 
 use crate::app::{App, Services};
 use crate::balance::{Clients, MediaFailures, PacedQueue};
+use crate::features::notes::SharedNotes;
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
 use crate::features::whiteboards::Whiteboards;
@@ -211,8 +212,10 @@ impl Server {
             all_left.cancel();
         };
         let whiteboards = app.feature::<Whiteboards>().run(Arc::clone(&app.services.directory), all_left.clone());
+        let notes =
+            app.feature::<SharedNotes>().run(&*app.services.directory, &app.services.room_bus, all_left.clone());
         tokio::select! {
-            _ = async { tokio::join!(serving, whiteboards) } => {}
+            _ = async { tokio::join!(serving, whiteboards, notes) } => {}
             () = stopped => {}
         }
     }

@@ -26,6 +26,7 @@ mod mail;
 mod meetings;
 mod moderation;
 mod nodes;
+mod notes;
 pub(crate) mod participants;
 mod policies;
 pub(crate) mod polls;

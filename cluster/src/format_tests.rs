@@ -42,6 +42,7 @@ fn all(version: u8) -> Lines {
     add::<FileCommand, _>(to, "command about files", version);
     add::<ObjectCommand, _>(to, "command about objects", version);
     add::<WhiteboardCommand, _>(to, "command about whiteboards", version);
+    add::<plenary_directory::state::NotesCommand, _>(to, "command about notes", version);
     add::<BreakoutCommand, _>(to, "command about breakout rooms", version);
     add::<RecordingCommand, _>(to, "command about recordings", version);
     add::<plenary_directory::state::ShareCommand, _>(to, "command about shares", version);

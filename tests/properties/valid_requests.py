@@ -111,6 +111,14 @@ def whiteboard():
     return {**path, "whiteboard_id": create(path, "whiteboards")["id"]}
 
 
+def notes():
+    path = present()
+    sessions[-1].send(json.dumps({"v": 1, "id": 2, "type": "open_notes"}))
+    while "synced" not in (news := json.loads(sessions[-1].recv(timeout=DEADLINE_SECONDS))):
+        pass
+    return {**path, "notes_id": news["notes"]}
+
+
 def deck(**fields):
     """Slides to which the first page can be added."""
     path = present(**fields)
@@ -465,6 +473,10 @@ GOOD = {
     f"DELETE {MEETING}/questions/{{question_id}}": of(question),
     f"PUT {MEETING}/questions/{{question_id}}/vote": of(question),
     f"DELETE {MEETING}/questions/{{question_id}}/vote": of(question),
+    f"GET {MEETING}/notes/{{notes_id}}": of(notes),
+    f"PATCH {MEETING}/notes/{{notes_id}}": of(notes, {"shown": True}),
+    f"DELETE {MEETING}/notes/{{notes_id}}": of(notes),
+    f"GET {MEETING}/notes/{{notes_id}}/export": of(notes),
     f"GET {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard),
     f"PATCH {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard, {"name": "Ideas"}),
     f"DELETE {MEETING}/whiteboards/{{whiteboard_id}}": of(whiteboard),

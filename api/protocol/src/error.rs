@@ -91,6 +91,12 @@ pub enum ErrorCode {
     WhiteboardNotFound,
     /// The whiteboard is full. Elements can still be deleted.
     WhiteboardFull,
+    /// The notes were deleted, are over, or are not those that the client has open.
+    NotesNotFound,
+    /// The notes have reached their maximum size.
+    NotesFull,
+    /// The edit builds on text that this node does not have yet. Send it again in a second.
+    NotesBehind,
     /// Too many requests.
     RateLimitExceeded,
     /// This node is full, or another one is less loaded: join the node in `to`. Without `to`, all nodes are full.

@@ -85,4 +85,6 @@ pub enum PermissionName {
     Ask,
     /// Ask questions without one's name.
     AskAnonymously,
+    /// Edit the shared notes. This needs `chat` and `see_attendees` too.
+    EditNotes,
 }

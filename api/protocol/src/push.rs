@@ -10,6 +10,7 @@ use crate::chat::{ChatMessage, MessageReaction};
 use crate::meetings::{MeetingSettings, MeetingState};
 use crate::moderation::{Waiting, WaitingFor, WaitingPerson, WaitingRoomMessage};
 use crate::nodes::{MoveReason, Resumption, StandbyNode};
+use crate::notes::{NotesInfo, NotesUpdate};
 use crate::participants::{RosterChange, SourceName};
 use crate::polls::PollList;
 use crate::quality::ConnectionChange;
@@ -248,6 +249,15 @@ pub enum Push {
     /// New and changed elements of a whiteboard that the client has opened. Intermediate versions are skipped when
     /// people draw quickly.
     Drawing(Drawing),
+    /// The shared notes of the participant's room. Sent after `joined` if there are any, and whenever they start, end,
+    /// or are shown or hidden. To see their text, use `open_notes`.
+    Notes {
+        /// Absent if the room has none.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        notes: Option<NotesInfo>,
+    },
+    /// The content and the changes of the notes that the client has opened.
+    NotesUpdate(NotesUpdate),
     /// Recordings have started, changed or ended, or the participant's recording consent has changed. Also sent after
     /// `joined` unless it would be empty. The list is complete.
     Recordings(RecordingList),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::encryption::KeyMessage;
+use crate::notes::NotesEdit;
 use crate::participants::{SourceName, TrackInfo};
 use crate::real_time_text::RealTimeTextUpdate;
 
@@ -215,6 +216,14 @@ pub enum Request {
         /// Between equal versions, the lower `versionNonce` wins.
         elements: Vec<Map<String, Value>>,
     },
+    /// Opens the shared notes of the participant's room, and starts them if it has none. The reply is `ok`.
+    /// `notes_update` notifications then deliver the whole document and all later changes, until `notes` names others.
+    OpenNotes,
+    /// Ends the `notes_update` notifications. The reply is `ok`.
+    CloseNotes,
+    /// Edits the open notes. The reply `ok` means that others see the edit, and `saved` in `notes_update` that it is
+    /// stored. A refused edit changes nothing. Send at most 20 a second.
+    EditNotes(NotesEdit),
     /// Turns to a page of the slides that are shown in the participant's room. The reply `ok` follows when the cluster
     /// has stored the change. Everyone then gets the page in `whiteboards`.
     TurnSlide {

@@ -14,6 +14,7 @@ use plenary_protocol::{
     StreamTargetInfo, StreamTargetState, TrackInfo, UnsupportedTrack, VERSION, VideoInterest, Waiting, WaitingFor,
     WaitingPerson, WaitingRoomMessage, WantedTrack, WhiteboardInfo, accept,
 };
+use plenary_protocol::{NotesEdit, NotesInfo, NotesSynced, NotesUpdate};
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_assert_eq, prop_oneof, proptest};
 use proptest::sample::select;
@@ -653,6 +654,31 @@ fn slides() {
                 {"id": "whiteboard_1", "name": "Lecture", "created_at": "2025-07-30T10:05:00Z", "shown": true,
                  "slides": {"pages": 100, "ready": 40, "presenter": "participant_1",
                             "current": {"page": 3, "width": 1600, "height": 900, "text": "Agenda"}}}]}),
+    );
+}
+
+#[test]
+fn notes() {
+    request(Request::OpenNotes, &json!({"v": 1, "id": 7, "type": "open_notes"}));
+    request(Request::CloseNotes, &json!({"v": 1, "id": 7, "type": "close_notes"}));
+    request(
+        Request::EditNotes(NotesEdit { notes: text("notes_1"), sequence: 4, update: text("AAA="), fill_gaps: true }),
+        &json!({"v": 1, "id": 7, "type": "edit_notes", "notes": "notes_1", "sequence": 4, "update": "AAA=",
+                "fill_gaps": true}),
+    );
+    let created_at = text("2025-07-30T10:05:00Z");
+    push(
+        Push::Notes {
+            notes: Some(NotesInfo { id: text("notes_1"), created_at, shown: true, room: None, room_name: None }),
+        },
+        &json!({"v": 1, "seq": 3, "type": "notes",
+                "notes": {"id": "notes_1", "created_at": "2025-07-30T10:05:00Z", "shown": true}}),
+    );
+    let synced = Some(NotesSynced { first_client_id: 1 << 20, state_vector: text("AA==") });
+    push(
+        Push::NotesUpdate(NotesUpdate { notes: text("notes_1"), update: Some(text("AAA=")), synced, saved: Some(4) }),
+        &json!({"v": 1, "seq": 3, "type": "notes_update", "notes": "notes_1", "update": "AAA=", "saved": 4,
+                "synced": {"first_client_id": 1048576, "state_vector": "AA=="}}),
     );
 }
 

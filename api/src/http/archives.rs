@@ -6,7 +6,7 @@ use axum::http::request::Parts;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use plenary_directory::model::MeetingId;
-use plenary_directory::state::SegmentKind::{Attendance, Captions, Chat, Polls, Quality, Questions};
+use plenary_directory::state::SegmentKind::{Attendance, Captions, Chat, Notes, Polls, Quality, Questions};
 use plenary_directory::state::{ContentKind, Need};
 
 use super::caller::MeetingPath;
@@ -50,6 +50,7 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
     let need = match path[..] {
         ["chat", "{message_id}", ..] => id(item).map(Need::message),
         ["files", "{file_id}", ..] => id(item).map(Need::File),
+        ["notes", "{notes_id}", ..] => id(item).map(Need::notes),
         ["polls", "{poll_id}", ..] => id(item).map(Need::poll),
         ["questions", "{question_id}", ..] => id(item).map(Need::question),
         ["whiteboards", "{whiteboard_id}", "slides", ..] => id(item).map(Need::images),
@@ -72,6 +73,7 @@ async fn subject(app: &App, parts: &mut Parts) -> Option<(MeetingId, Need, IfUnr
         _ if !parts.method.is_safe() => None,
         ["chat" | "files", ..] => Some(Need::All(Chat)),
         ["captions"] => Some(Need::All(Captions)),
+        ["notes"] => Some(Need::All(Notes)),
         ["polls", ..] => Some(Need::All(Polls)),
         ["questions", ..] => Some(Need::All(Questions)),
         ["whiteboards"] => time("from").map(|_| Need::Kinds(&[ContentKind::Whiteboards])),
@@ -93,7 +95,7 @@ fn is_optional(
     path: &[&str],
     query: &str,
 ) -> bool {
-    let Need::All(kind @ (Chat | Captions | Polls | Questions)) = need else { return false };
+    let Need::All(kind @ (Chat | Captions | Notes | Polls | Questions)) = need else { return false };
     let is_caught_up = |since| state.archives_for(series, need).iter().all(|one| one.sealed <= since);
     let is_live_chat = || {
         parameter(query, |fields| fields.boolean("partial")) == Some(true)

@@ -7,6 +7,7 @@ mod access;
 mod end;
 mod measure;
 mod moving;
+mod notes;
 mod output;
 mod preparing;
 mod queueing;
@@ -35,6 +36,7 @@ use tokio_util::sync::CancellationToken;
 pub(crate) use self::end::close_handshake;
 use self::end::{Disconnect, is_too_long, unreadable};
 use self::measure::MediaSetup;
+use self::notes::ClientNotes;
 use self::wake::{
     Wake, deadline, drawn, join_overdue, next_frame, ordered, receive, receive_notice, receive_updates,
     viewer_replaced, weak_connections_changed,
@@ -141,6 +143,7 @@ pub(crate) struct Connection<Tx, Rx> {
     whiteboards: Option<OpenWhiteboards>,
     /// Requests that wait until this node has loaded their whiteboard.
     whiteboard_requests: FuturesOrdered<BoxFuture<'static, ReadyRequest>>,
+    notes: ClientNotes,
     /// The session to close when the connection ends.
     opened: Option<(MeetingId, ParticipantId, SessionId)>,
     /// The claim on that session.
@@ -235,6 +238,7 @@ where
             data_sent: 0,
             whiteboards: None,
             whiteboard_requests: FuturesOrdered::new(),
+            notes: ClientNotes::Closed,
             opened: None,
             claim: None,
             viewer: None,
@@ -282,6 +286,7 @@ where
                 () = weak_connections_changed(&mut self.weak_connections) => Wake::WeakConnections,
                 () = drawn(&self.whiteboards), if self.whiteboards.is_some() => Wake::Drawn,
                 Some(ready) = self.whiteboard_requests.next() => Wake::Whiteboard(ready),
+                wake = self.notes.next() => Wake::Notes(wake),
                 frame = next_frame(self.pace.resumes_at(now()), &mut self.stream), if self.session.wants_input() => {
                     Wake::Frame(frame)
                 }
@@ -337,6 +342,7 @@ where
             Wake::WeakConnections => self.tell_weak_connections(),
             Wake::Drawn => self.drawn(),
             Wake::Whiteboard(ready) => self.use_whiteboard(ready),
+            Wake::Notes(wake) => self.notes_woke(wake),
             Wake::Ping => self.ping().await?,
             Wake::Ordered(order) => self.follow(order),
             Wake::NodesChanged => {

@@ -130,6 +130,7 @@ pub(super) fn reply_to_viewer(request: &Request) -> Option<Reply> {
             | Request::Data { .. }
             | Request::E2ee { .. }
             | Request::Draw { .. }
+            | Request::EditNotes(_)
             | Request::TurnSlide { .. }
     );
     if is_participation {

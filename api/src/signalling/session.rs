@@ -15,6 +15,7 @@ mod encryption;
 mod end;
 mod events;
 mod media;
+mod notes;
 mod quality;
 mod real_time_text;
 mod replies;
@@ -36,6 +37,7 @@ use plenary_protocol::{
 };
 use serde_json::Value;
 
+pub(crate) use self::notes::NotesRequest;
 pub(crate) use self::real_time_text::TypedText;
 use self::replies::{Awaits, PendingReply};
 pub(crate) use self::rest::RestRequest;
@@ -133,6 +135,13 @@ pub(crate) enum Output {
         /// The whiteboard.
         whiteboard: WhiteboardId,
         request: WhiteboardRequest,
+    },
+    /// Open, close or edit shared notes. The result goes to [`Session::handle_decided`], and their changes to
+    /// [`Session::handle_notes`].
+    Notes {
+        /// The id of the request.
+        id: u64,
+        request: NotesRequest,
     },
     /// Charge the client for another part of the roster.
     RosterLimited,
@@ -486,8 +495,8 @@ impl Session {
             }
             NoticeContent::Data { push } | NoticeContent::TypedLine { push } => self.push_shared(Arc::clone(push)),
             NoticeContent::Keys { messages } => self.receive_keys(*from, messages),
-            // Ignored here: sessions receive drawings from the node's open whiteboards instead.
-            NoticeContent::Drawn { .. } => {}
+            // Ignored here: sessions receive these from the node's open whiteboards and notes instead.
+            NoticeContent::Drawn { .. } | NoticeContent::NotesEdited { .. } => {}
             // The LiveKit transport has a listener of its own.
             NoticeContent::LiveKit(_) => {}
         }

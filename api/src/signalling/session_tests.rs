@@ -111,6 +111,7 @@ fn replies(outputs: &[Output]) -> Vec<u64> {
         | Output::Data { .. }
         | Output::Keys(_)
         | Output::Whiteboard { .. }
+        | Output::Notes { .. }
         | Output::Media(_)
         | Output::Lists
         | Output::Activities(_)

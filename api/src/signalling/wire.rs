@@ -10,6 +10,7 @@ use plenary_protocol::{
 use crate::features::breakouts::view::breakout_rooms_of;
 use crate::features::meetings::view::settings_of;
 use crate::features::moderation::view::message_in;
+use crate::features::notes::view::{notes_in_call, notes_info};
 use crate::features::policies::view::policy_of;
 use crate::features::recordings::summary::{consent_list, recording_list};
 use crate::features::streams::view::stream_notice;
@@ -100,6 +101,8 @@ pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_
     let rooms = List { is_empty: rooms.rooms.is_empty(), push: Push::BreakoutRooms(rooms) };
     let whiteboards = whiteboards_of(state, meeting, me);
     let whiteboards = List { is_empty: whiteboards.is_empty(), push: Push::Whiteboards { whiteboards } };
+    let notes = notes_in_call(state, meeting, me).map(|notes| notes_info(state, notes));
+    let notes = List { is_empty: notes.is_none(), push: Push::Notes { notes } };
     let recordings = recording_list(state, meeting, me, is_host);
     let is_empty = recordings == RecordingList::default();
     let recordings = List { is_empty, push: Push::Recordings(recordings) };
@@ -108,7 +111,7 @@ pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_
     // The settings are always sent last. When a client that moved here receives them, it knows that any list it has
     // not received is empty.
     let mut lists =
-        vec![rooms, whiteboards, recordings, stream, List { is_empty: false, push: Push::Settings(settings) }];
+        vec![rooms, whiteboards, notes, recordings, stream, List { is_empty: false, push: Push::Settings(settings) }];
     if is_host {
         let consents = consent_list(state, meeting);
         lists.push(List { is_empty: consents == ConsentList::default(), push: Push::Consents(consents) });

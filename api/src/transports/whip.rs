@@ -427,6 +427,9 @@ fn to_problem(fault: ProtocolError) -> Problem {
         | ErrorCode::MalformedCandidate
         | ErrorCode::WhiteboardNotFound
         | ErrorCode::WhiteboardFull
+        | ErrorCode::NotesNotFound
+        | ErrorCode::NotesFull
+        | ErrorCode::NotesBehind
         | ErrorCode::RateLimitExceeded
         | ErrorCode::Internal => return Problem::internal(),
     };

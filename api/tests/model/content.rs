@@ -107,6 +107,11 @@ pub(crate) fn describe(kind: Content) -> Description {
         Content::Registrations => gathered(Readers::Nobody, Some("/registrations"), |state, who| {
             state.registration_requests(who.meeting).next().is_some()
         }),
+        // No request adds them, since they are written over signalling.
+        Content::Notes => Description {
+            parameter: Some("notes_id"),
+            ..gathered(Readers::Room, None, |state, who| state.all_notes(who.meeting).next().is_some())
+        },
         Content::Stays => gathered(Readers::Nobody, None, |state, who| !state.stays_of(who).is_empty()),
         Content::Consents => gathered(Readers::ActingHosts, Some("/recordings/consents"), |state, who| {
             state.consent(who.meeting, who.id).is_some()

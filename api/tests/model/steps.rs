@@ -107,6 +107,8 @@ pub(crate) enum Step {
     Download(Person),
     Consent(Person),
     MeasureQuality(Person),
+    /// Starts the shared notes of a person's room.
+    WriteNotes(Person),
     /// The creator adds a deck with a stroke on each page.
     AddSlides,
     /// Shows a page in the creator's room, where everyone opens its drawings.
@@ -252,6 +254,7 @@ impl School {
             Step::Publish => self.publish().await,
             Step::Download(who) => self.download(who).await,
             Step::Consent(who) => self.by(who, "POST", "/recordings/consent", json!({"consent": true})).await.map(drop),
+            Step::WriteNotes(who) => self.write_notes(who).await,
             Step::MeasureQuality(who) => self.measure_quality(who).await,
             Step::AddSlides => self.add_slides().await,
             Step::ShowSlide(page) => self.show_slide(page).await,

@@ -87,6 +87,11 @@ tours! {
         OpenBreakout(Member), Write(Member), Search(Guest), Distribute, LeaveBreakout(Member), Write(Guest),
         TimeOutBreakout, Write(Guest), DeleteBreakout,
     ];
+    a_breakout_room_has_its_own_notes in Single: [
+        Start, Join(Member, Page), Join(Guest, Page), WriteNotes(Guest), OpenBreakout(Member), WriteNotes(Member),
+        Search(Guest), Search(Member), Search(Stranger), Block(Guest), Search(Guest), End, Archive, Search(Member),
+        Search(Host),
+    ];
     a_meeting_changes_hands in Single: [
         InviteCoHost(Member), Rehearse, Join(Member, Page), Write(Member), Abandon, Link(Member, External), Start,
         Record, Share(Host), Transfer(Admin), EndRehearsal, Start, Write(Admin), End, TransferAll(Member), Reopen,

@@ -10,6 +10,7 @@ use super::CALLERS;
 use super::scene::{Scene, room_token, user_of};
 use super::table::{Cells, Table};
 use crate::support::World;
+use crate::support::notes::Editor;
 use crate::support::socket::LiveServer;
 
 /// All request types, from the error message of the deserializer.
@@ -19,8 +20,8 @@ fn kinds() -> Vec<String> {
     known.split(", ").map(|kind| kind.trim_matches('`').to_owned()).collect()
 }
 
-/// Builds a valid request of the given kind.
-fn request(kind: &str, whiteboard: &str) -> Value {
+/// Builds a valid request of the given kind. `id` is that of its whiteboard or notes.
+fn request(kind: &str, id: &str) -> Value {
     let mut request = match kind {
         "prepare" => json!({"meeting": "?"}),
         "stand_by" => json!({"ticket": "?"}),
@@ -35,9 +36,10 @@ fn request(kind: &str, whiteboard: &str) -> Value {
         "rest" => json!({"path": "hands"}),
         "data" => json!({"topic": "pointer"}),
         "e2ee" => json!({"messages": [{"data": "AQID"}]}),
-        "open_whiteboard" | "close_whiteboard" => json!({"whiteboard": whiteboard}),
-        "draw" => json!({"whiteboard": whiteboard, "elements": [{"id": "a", "version": 1, "versionNonce": 1}]}),
-        "turn_slide" => json!({"whiteboard": whiteboard, "page": 2}),
+        "open_whiteboard" | "close_whiteboard" => json!({"whiteboard": id}),
+        "draw" => json!({"whiteboard": id, "elements": [{"id": "a", "version": 1, "versionNonce": 1}]}),
+        "turn_slide" => json!({"whiteboard": id, "page": 2}),
+        "edit_notes" => json!({"notes": id, "sequence": 1, "update": "AAA="}),
         _ => json!({}),
     };
     request["type"] = kind.into();
@@ -84,7 +86,12 @@ async fn outcome(open: &LiveServer, scene: &Scene, kind: &str, whiteboard: &str,
     if kind == "join" {
         return if waits { "waits".to_owned() } else { cell(&decided) };
     }
-    let asked = client.send(request(kind, whiteboard)).await;
+    let mut id = whiteboard.to_owned();
+    if kind == "edit_notes" && decided["type"] == "joined" {
+        let editor = Editor::open(client).await;
+        (client, id) = (editor.client, editor.notes);
+    }
+    let asked = client.send(request(kind, &id)).await;
     if waits {
         // Requests that were sent during the wait get their replies after the join is decided.
         let whom = json!({"participant_ids": [scene.participant(user_of(who))]});

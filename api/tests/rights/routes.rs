@@ -356,6 +356,7 @@ impl Target {
             (_, path) if path.contains("/{whiteboard_id}") => {
                 target.id = scene.create(world, "attendee", "whiteboards", json!({"name": "Ideas"})).await;
             }
+            (_, path) if path.contains("/{notes_id}") => target.id = scene.write_notes(world).await,
             (_, path) if path.contains("/{file_id}") => {
                 target.id = scene.share_file(world).await;
             }

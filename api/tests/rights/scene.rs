@@ -7,11 +7,14 @@ use std::time::Duration;
 use plenary_api::auth::User;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory as _;
-use plenary_directory::model::{Invitation, InvitationId, NodeId, Role, Timestamp};
-use plenary_directory::state::{AccountCommand, Command, NewAccount, Proposal, ProposalId, State};
+use plenary_directory::model::{Invitation, InvitationId, NodeId, NotesId, Role, Timestamp};
+use plenary_directory::state::{
+    AccountCommand, Command, NewAccount, NotesCommand, Proposal, ProposalId, State, StoredEdit,
+};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::support::notes::insertion;
 use crate::support::recorder::Recorder;
 use crate::support::{Answer, World};
 
@@ -237,6 +240,21 @@ impl Scene {
         }
         self.ask(world, "attendee", "PATCH", &format!("whiteboards/{id}"), json!({"shown": true})).await;
         id
+    }
+
+    /// Starts the notes of the attendee's room, with an edit so that they outlast the meeting. Returns their id.
+    pub(crate) async fn write_notes(&self, world: &World) -> String {
+        let (meeting, author) = (self.meeting.parse().unwrap(), self.participant("attendee").parse().unwrap());
+        let room = world.directory.read_local().participant(meeting, author).unwrap().room;
+        let update = insertion((1, 0), None, "Plan").into();
+        let (notes, edit) =
+            (NotesId::from_uuid(Uuid::now_v7()), StoredEdit { author: Some(author), update, erased: Arc::default() });
+        for command in
+            [NotesCommand::Start { meeting, notes, room }, NotesCommand::Store { meeting, notes, edits: vec![edit] }]
+        {
+            world.directory.propose(Some(meeting), Command::Notes(command)).await.unwrap();
+        }
+        notes.to_string()
     }
 
     /// Shares a file in the chat as the attendee, and returns its id.

@@ -124,6 +124,8 @@ pub use features::moderation::spotlight::SPOTLIGHTS_MAX;
 pub use features::moderation::waiting_room::WaitingRoomMessage;
 pub use features::nodes::MembershipStatus;
 pub use features::nodes::settings::{RECORDING_RETENTION_KEY, SettingDifferences, is_retention_key};
+pub use features::notes::rejection::NotesRejection;
+pub use features::notes::{NOTES_BYTES_MAX, Notes, NotesCommand, StoredEdit};
 pub use features::participants::attributes::ATTRIBUTES_BYTES_MAX;
 pub use features::participants::roster::RosterEntry;
 pub use features::people::identity::{LINKED_IDS_MAX, PersonIdentity};
@@ -190,9 +192,10 @@ pub use tables::rows::{Change, Row, RowError, examples_of_tables};
 use crate::model::{
     Absence, Account, ApiKey, AuditEntry, Breakouts, Caption, Consent, DeliveryId, ElementId, File, FileId, Invitation,
     InvitationId, KeyId, LiveCaptions, Mail, MailCount, MailId, MailPause, Meeting, MeetingId, Message,
-    MessageReactions, Node, NodeId, NodeMove, Participant, ParticipantId, Person, Poll, PollId, ProofOfConsent,
-    QualityPeriod, Question, QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit, SharedSettings,
-    StoredObject, SubjectId, TenantId, Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement, WhiteboardId,
+    MessageReactions, Node, NodeId, NodeMove, NotesId, Participant, ParticipantId, Person, Poll, PollId,
+    ProofOfConsent, QualityPeriod, Question, QuestionId, RecordedPart, Recording, RecordingId, Room, RoomId, RoomVisit,
+    SharedSettings, StoredObject, SubjectId, TenantId, Timestamp, UserId, WebhookId, Whiteboard, WhiteboardElement,
+    WhiteboardId,
 };
 
 /// Declares the tables of [`State`], as `number: name: type => fate`.
@@ -443,6 +446,9 @@ macro_rules! for_each_table {
             153 since 6: registration_requests: Table<(MeetingId, String), Arc<RegistrationRequest>> => deleted,
             /// The prepared groups, by the start of their occurrence and their position.
             154 since 6: planned_groups: Table<((MeetingId, Timestamp), u32), Arc<PlannedGroup>> => deleted,
+            155 since 6: notes: Table<(MeetingId, NotesId), Arc<Notes>> => deleted_by(delete_notes),
+            /// See [`State::edits_of`].
+            156 since 6: notes_edits: Table<(NotesId, u32), Arc<[StoredEdit]>> => deleted_with(notes),
         }
     };
 }

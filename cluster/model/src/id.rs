@@ -139,6 +139,7 @@ uuid_id!(MessageId, MessageIdKind, "msg");
 uuid_id!(PollId, PollIdKind, "poll");
 uuid_id!(QuestionId, QuestionIdKind, "question");
 uuid_id!(WhiteboardId, WhiteboardIdKind, "whiteboard");
+uuid_id!(NotesId, NotesIdKind, "notes");
 uuid_id!(RecordingId, RecordingIdKind, "recording");
 uuid_id!(
     /// Identifies an API key.

@@ -59,7 +59,7 @@ pub use folding::{folded, words};
 pub use health::{NodeFault, NodeHealth};
 pub use id::{
     DeliveryId, ElementId, FileId, Id, IdError, IdKind, InvitationId, KeyId, MailId, MeetingId, MessageId, NodeId,
-    ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,
+    NotesId, ObjectId, ParticipantId, PollId, QuestionId, RecordingId, RoomId, SessionId, TenantId, UserId, WebhookId,
     WhiteboardId,
 };
 pub use integrations::{LtiRegistration, LtiRole, Platform};

@@ -167,11 +167,14 @@ pub enum Permission {
     Ask,
     /// Ask questions without one's name. This needs [`Self::Ask`] too.
     AskAnonymously,
+    /// Edit the shared notes. This needs [`Self::Chat`] and [`Self::SeeAttendees`] too, so that notes are no way around
+    /// them.
+    EditNotes,
 }
 
 impl Permission {
     /// All permissions that a meeting can deny to attendees.
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::ShareScreen,
         Self::Chat,
         Self::Unmute,
@@ -184,13 +187,14 @@ impl Permission {
         Self::SeeAttendees,
         Self::Ask,
         Self::AskAnonymously,
+        Self::EditNotes,
     ];
 
     /// The permissions that can be denied only from cluster version 5 on.
     pub const SINCE_5: [Self; 3] = [Self::Camera, Self::JoinUnmuted, Self::SeeAttendees];
 
     /// The permissions that can be denied only from cluster version 6 on.
-    pub const SINCE_6: [Self; 2] = [Self::Ask, Self::AskAnonymously];
+    pub const SINCE_6: [Self; 3] = [Self::Ask, Self::AskAnonymously, Self::EditNotes];
 
     /// Whether a cluster can be too old to store this permission. Such a one is named only where it is denied.
     #[must_use]
@@ -215,6 +219,7 @@ impl Permission {
             Self::SeeAttendees => "see_attendees",
             Self::Ask => "ask",
             Self::AskAnonymously => "ask_anonymously",
+            Self::EditNotes => "edit_notes",
         }
     }
 }
@@ -425,6 +430,10 @@ impl Meeting {
     pub fn permits(&self, role: Role, permission: Permission) -> bool {
         match permission {
             Permission::Caption => role.can_moderate(),
+            Permission::EditNotes => {
+                let needed = [permission, Permission::Chat, Permission::SeeAttendees];
+                role != Role::Attendee || !needed.iter().any(|one| self.denied.contains(one))
+            }
             Permission::ShareScreen
             | Permission::Chat
             | Permission::Unmute

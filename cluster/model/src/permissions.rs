@@ -92,6 +92,9 @@ struct Switches {
     /// Present, and `false`, only if attendees can't ask questions anonymously.
     #[serde(skip_serializing_if = "is_true")]
     ask_anonymously: bool,
+    /// Present, and `false`, only if the shared notes are locked.
+    #[serde(skip_serializing_if = "is_true")]
+    edit_notes: bool,
 }
 
 const fn is_true(switch: &bool) -> bool {
@@ -113,6 +116,7 @@ impl Serialize for AttendeePermissions {
             see_attendees: self.allows(Permission::SeeAttendees),
             ask: self.allows(Permission::Ask),
             ask_anonymously: self.allows(Permission::AskAnonymously),
+            edit_notes: self.allows(Permission::EditNotes),
         };
         switches.serialize(to)
     }

@@ -12,6 +12,7 @@ mod datagrams;
 mod member;
 mod neighbour;
 mod node;
+mod notes;
 mod offer;
 mod payload;
 mod pieces;
@@ -31,6 +32,7 @@ pub use body::body;
 pub use datagrams::datagrams;
 pub use member::member;
 pub use neighbour::neighbour;
+pub use notes::notes;
 pub use offer::offer;
 pub use payload::payload;
 pub use plenary_api::fuzzing::read_livekit as livekit;
@@ -50,12 +52,13 @@ pub use whiteboard::whiteboard;
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets by name.
-pub const TARGETS: [(&str, Target); 18] = [
+pub const TARGETS: [(&str, Target); 19] = [
     ("body", body),
     ("datagrams", datagrams),
     ("livekit", livekit),
     ("member", member),
     ("neighbour", neighbour),
+    ("notes", notes),
     ("offer", offer),
     ("payload", payload),
     ("proxy", proxy),

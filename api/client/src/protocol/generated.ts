@@ -196,6 +196,9 @@ export type ErrorCode =
   | 'MEMORY_LOW'
   | 'WHITEBOARD_NOT_FOUND'
   | 'WHITEBOARD_FULL'
+  | 'NOTES_NOT_FOUND'
+  | 'NOTES_FULL'
+  | 'NOTES_BEHIND'
   | 'RATE_LIMIT_EXCEEDED'
   | 'NODE_FULL'
   | 'INTERNAL';
@@ -398,6 +401,52 @@ export type MoveReason =
   | 'node_down'
   | 'overloaded';
 
+/** A change to shared notes. */
+export interface NotesEdit {
+  /** Also take what other people have inserted and the node lacks. It then counts as the sender's. This is the way out of `NOTES_BEHIND` when their unsaved text was lost with a node. */
+  fill_gaps?: boolean;
+  /** The id of the notes, from `notes_update`. */
+  notes: string;
+  /** A number that the client raises with each edit. `saved` in `notes_update` refers to it. */
+  sequence: number;
+  /** A Yjs update in encoding 1, as base64, of at most 128 KiB. It changes the `Y.Text` called `notes`. What the node already has is skipped, and so is what other people have inserted. */
+  update: string;
+}
+
+/** The shared notes of one room and one occurrence. */
+export interface NotesInfo {
+  /** When the notes were first opened, as an RFC 3339 time in UTC. */
+  created_at: string;
+  /** The id of the notes. */
+  id: string;
+  /** The id of the breakout room. Absent for the main room. */
+  room?: string;
+  /** The name of the breakout room. */
+  room_name?: string;
+  /** The notes are on the stage of their room. */
+  shown?: boolean;
+}
+
+/** What a client needs to edit shared notes. */
+export interface NotesSynced {
+  /** The first of the participant's 1,048,576 Yjs client ids. Give each new `Y.Doc` a random one of them. */
+  first_client_id: number;
+  /** The node's Yjs state vector, as base64. */
+  state_vector: string;
+}
+
+/** News about the shared notes that a client has open. */
+export interface NotesUpdate {
+  /** The id of the notes. */
+  notes: string;
+  /** The edits since `open_notes` up to this `sequence` survive the loss of any node, unless they were refused. */
+  saved?: number;
+  /** Present once after each `open_notes`, when the client has received the whole document. */
+  synced?: NotesSynced;
+  /** A Yjs update in encoding 1, as base64. It can repeat what the client has. */
+  update?: string;
+}
+
 /** The source that a sending m-line carries. */
 export interface OfferedTrack {
   /** The mid of the m-line. */
@@ -427,7 +476,8 @@ export type PermissionName =
   | 'join_unmuted'
   | 'see_attendees'
   | 'ask'
-  | 'ask_anonymously';
+  | 'ask_anonymously'
+  | 'edit_notes';
 
 /** What the tenant's policy means for this participant: see `policy` in `GET /api/me`. */
 export interface PolicyInfo {
@@ -582,6 +632,8 @@ export type Push =
   | { data: string; from: string; type: 'e2ee' }
   | { type: 'whiteboards'; whiteboards: WhiteboardInfo[] }
   | (Drawing & { type: 'drawing' })
+  | { notes?: NotesInfo; type: 'notes' }
+  | (NotesUpdate & { type: 'notes_update' })
   | (RecordingList & { type: 'recordings' })
   | (ConsentList & { type: 'consents' })
   | (StreamNotice & { type: 'stream' })
@@ -749,6 +801,9 @@ export type Request =
   | { known?: number[]; type: 'open_whiteboard'; whiteboard: string }
   | { type: 'close_whiteboard'; whiteboard: string }
   | { elements: object[]; type: 'draw'; whiteboard: string }
+  | { type: 'open_notes' }
+  | { type: 'close_notes' }
+  | (NotesEdit & { type: 'edit_notes' })
   | { page: number; type: 'turn_slide'; whiteboard: string }
   | { type: 'leave' }
   | { type: 'ping' };

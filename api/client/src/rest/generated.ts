@@ -1,5 +1,5 @@
 // Generated from /openapi.json by api/tests/client_types.rs. Do not edit.
-import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, PermissionName, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SlideInfo, SlidesInfo, SourceName, StageName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
+import type { CaptionInfo, ConsentName, DeletedBy, FileInfo, MeetingState, NotesInfo, PermissionName, PollInfo, PollKindName, PollOptionInfo, PollResults, PollState, QuestionInfo, QuestionState, RecordingState, ResultsForName, SlideInfo, SlidesInfo, SourceName, StageName, StreamInfo, WaitingRoomMessage, WhiteboardInfo } from '../protocol/generated';
 
 /** The `data` of each route's response. `{}` stands for a path parameter. */
 export interface Routes {
@@ -116,6 +116,10 @@ export interface Routes {
   "POST api/meeting/{}/leave": Departure;
   "POST api/meeting/{}/link-session": LinkSession;
   "GET api/meeting/{}/live-stats": LiveStatisticsReport;
+  "GET api/meeting/{}/notes": NotesList;
+  "DELETE api/meeting/{}/notes/{}": null;
+  "GET api/meeting/{}/notes/{}": NotesView;
+  "PATCH api/meeting/{}/notes/{}": NotesInfo;
   "GET api/meeting/{}/occurrences": OccurrenceList;
   "DELETE api/meeting/{}/occurrences/{}": null;
   "PATCH api/meeting/{}/occurrences/{}": Occurrence;
@@ -372,6 +376,8 @@ export interface AttendeePermissions {
   camera?: boolean;
   chat: boolean;
   draw: boolean;
+  /** Present, and `false`, only if the shared notes are locked. */
+  edit_notes?: boolean;
   /** Present, and `false`, only if attendees are muted when they join. */
   join_unmuted?: boolean;
   react: boolean;
@@ -809,7 +815,7 @@ export interface EventReaction {
   reaction: string;
 }
 
-export type EventType = 'meeting_changed' | 'meeting_deleted' | 'participant_changed' | 'participant_left' | 'participant_removed' | 'participants_invited' | 'audience_changed' | 'message_sent' | 'message_changed' | 'message_reactions' | 'waiting_room_changed' | 'mute_asked' | 'reactions' | 'poll_changed' | 'question_changed' | 'whiteboards_changed' | 'breakout_rooms_changed' | 'consents_changed' | 'recordings_changed' | 'stream_changed' | 'live_captions_changed' | 'captions_added' | 'captions_changed';
+export type EventType = 'meeting_changed' | 'meeting_deleted' | 'participant_changed' | 'participant_left' | 'participant_removed' | 'participants_invited' | 'audience_changed' | 'message_sent' | 'message_changed' | 'message_reactions' | 'waiting_room_changed' | 'mute_asked' | 'reactions' | 'poll_changed' | 'question_changed' | 'whiteboards_changed' | 'notes_changed' | 'breakout_rooms_changed' | 'consents_changed' | 'recordings_changed' | 'stream_changed' | 'live_captions_changed' | 'captions_added' | 'captions_changed';
 
 export interface ExpiredMeeting {
   id: string;
@@ -921,6 +927,15 @@ export interface ExportedMessage {
   type: 'text';
   /** Present, and `true`, if the sender is a guest. */
   unverified?: boolean;
+}
+
+export interface ExportedNotes {
+  /** The links that they have set. */
+  links: string[];
+  meeting_id: string;
+  notes_id: string;
+  /** What the person has typed, in the order of typing, including what was deleted later. */
+  text: string;
 }
 
 /** A person's quality history in one meeting, for the export of their data. */
@@ -1412,7 +1427,7 @@ export interface LiveStatisticsReport {
 }
 
 /** A meeting setting that a policy can lock. */
-export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees' | 'attendee_permissions.ask' | 'attendee_permissions.ask_anonymously';
+export type LockableSetting = 'waiting_room_enabled' | 'guests_allowed' | 'private_chat' | 'chat_history' | 'recording_access' | 'recording_enabled' | 'max_participants' | 'attendee_permissions.share_screen' | 'attendee_permissions.chat' | 'attendee_permissions.unmute' | 'attendee_permissions.rename' | 'attendee_permissions.react' | 'attendee_permissions.share_files' | 'attendee_permissions.draw' | 'attendee_permissions.camera' | 'attendee_permissions.join_unmuted' | 'attendee_permissions.see_attendees' | 'attendee_permissions.ask' | 'attendee_permissions.ask_anonymously' | 'attendee_permissions.edit_notes';
 
 /** A platform that launches Plenary with LTI 1.3. While a dynamic registration is pending, all its texts are empty. */
 export interface LtiRegistration {
@@ -1817,6 +1832,45 @@ export type NodeRole = 'leader' | 'voter' | 'learner';
 
 export type NodeState = 'up' | 'down';
 
+/** A line of the notes. */
+export interface NotesLine {
+  kind: NotesLineKind;
+  spans: NotesSpan[];
+}
+
+/** What a line is. */
+export type NotesLineKind = 'paragraph' | 'heading1' | 'heading2' | 'heading3' | 'bullet' | 'numbered';
+
+export interface NotesList {
+  /** Oldest first. */
+  notes: NotesInfo[];
+}
+
+/** A part of a line that has one format. */
+export interface NotesSpan {
+  bold?: boolean;
+  italic?: boolean;
+  /** An `http`, `https` or `mailto` URL. */
+  link?: string;
+  text: string;
+}
+
+/** Shared notes with their text. */
+export interface NotesView {
+  /** When the notes were first opened, as an RFC 3339 time in UTC. */
+  created_at: string;
+  /** The id of the notes. */
+  id: string;
+  /** The lines that are not empty. */
+  lines: NotesLine[];
+  /** The id of the breakout room. Absent for the main room. */
+  room?: string;
+  /** The name of the breakout room. */
+  room_name?: string;
+  /** The notes are on the stage of their room. */
+  shown?: boolean;
+}
+
 export interface Occurrence {
   end_time: string | null;
   /** The start time, which identifies the occurrence in paths. */
@@ -2041,6 +2095,7 @@ export interface PersonalData {
   meetings_created: Meeting[];
   message_reactions: ExportedReactions[];
   messages: ExportedMessage[];
+  notes: ExportedNotes[];
   /** Secondary addresses from the identity provider. Absent if there are none. */
   other_emails?: string[];
   participations: Participation[];

@@ -393,6 +393,7 @@ fn permissions(fields: &mut Fields<'_>) -> BTreeMap<Permission, bool> {
     fields.about("see_attendees", "Attendees see each other. Otherwise the meeting is a webinar.");
     fields.about("ask", "Attendees can ask questions.");
     fields.about("ask_anonymously", "Attendees who can ask questions can do so without their name.");
+    fields.about("edit_notes", "Attendees who can chat and see each other can edit the shared notes.");
     let read = |permission: Permission| Some((permission, read_switch(fields, permission.name())?));
     Permission::ALL.into_iter().filter_map(read).collect()
 }

@@ -236,6 +236,7 @@ pub(crate) const fn denied_permission(permission: Permission) -> Option<Permissi
         Permission::SeeAttendees => PermissionName::SeeAttendees,
         Permission::Ask => PermissionName::Ask,
         Permission::AskAnonymously => PermissionName::AskAnonymously,
+        Permission::EditNotes => PermissionName::EditNotes,
         // This permission has no meeting-wide setting: hosts grant it to individual participants.
         Permission::Caption => return None,
     })

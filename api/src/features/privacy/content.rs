@@ -10,7 +10,7 @@ use super::view::Participation;
 use crate::features::attendance::view::ExportedAttendance;
 use crate::features::quality::view::ExportedQuality;
 use crate::features::registrations::view::ExportedRegistration;
-use crate::features::{breakouts, captions, chat, files, polls, questions, recordings, whiteboards};
+use crate::features::{breakouts, captions, chat, files, notes, polls, questions, recordings, whiteboards};
 use crate::http::personal_data::{Exported, Subject};
 
 /// Finds a person's entries of one list in one meeting.
@@ -76,4 +76,5 @@ exported_content! {
         /// The approved registrations. The others are in `registration_requests`, since they have no participant record.
         registrations: ExportedRegistration = |who| who.record().and_then(ExportedRegistration::of_record),
     }
+    Notes { notes: notes::personal_data::ExportedNotes = notes::personal_data::notes, }
 }

@@ -79,6 +79,8 @@ codes! {
     FileNotFound = NOT_FOUND, "FILE_NOT_FOUND", "There is no such file";
     /// The whiteboard does not exist or was deleted.
     WhiteboardNotFound = NOT_FOUND, "WHITEBOARD_NOT_FOUND", "There is no such whiteboard";
+    /// The shared notes do not exist or were deleted.
+    NotesNotFound = NOT_FOUND, "NOTES_NOT_FOUND", "There are no such notes";
     /// The recording does not exist, or the caller can't see it.
     RecordingNotFound = NOT_FOUND, "RECORDING_NOT_FOUND", "There is no such recording";
     /// The account does not exist.

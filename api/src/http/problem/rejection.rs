@@ -197,6 +197,9 @@ const fn denial(permission: Permission) -> &'static str {
         Permission::SeeAttendees => "the hosts do not let attendees see each other in this meeting",
         Permission::Ask => "the hosts do not let attendees ask questions in this meeting",
         Permission::AskAnonymously => "the hosts do not let attendees ask questions anonymously in this meeting",
+        Permission::EditNotes => {
+            "attendees can't edit the notes while they are locked, while the chat is off, or in a webinar"
+        }
         Permission::Caption => "only hosts and the participants they have authorised can write captions",
     }
 }

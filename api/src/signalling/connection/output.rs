@@ -110,6 +110,7 @@ where
                 Output::Whiteboard { id, whiteboard, request } => {
                     self.request_whiteboard(id, whiteboard, request);
                 }
+                Output::Notes { id, request } => self.request_notes(id, request),
                 Output::Media(command) => self.media(command),
                 Output::Lists => {
                     if let Some((meeting, me, _)) = self.opened {

@@ -9,6 +9,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 use super::Completed;
+use super::notes::NotesWake;
 use super::whiteboards::ReadyRequest;
 use crate::balance::clients::{Order, Presence};
 use crate::features::participants::audience::Viewer;
@@ -34,6 +35,7 @@ pub(super) enum Wake {
     /// An open whiteboard has changed.
     Drawn,
     Whiteboard(ReadyRequest),
+    Notes(NotesWake),
     Ping,
     Ordered(Order),
     JoinDeadline,

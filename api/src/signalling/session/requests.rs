@@ -7,7 +7,9 @@ use plenary_protocol::{
     ErrorCode, FieldError, MAX_FRAME_BYTES, OfferedTrack, Reply, Request, RequestFrame, SourceName, TrackInfo, VERSION,
 };
 
-use super::{Awaits, MAX_QUEUED_REQUESTS, Output, Phase, Preparation, RestRequest, Session, WhiteboardRequest};
+use super::{
+    Awaits, MAX_QUEUED_REQUESTS, NotesRequest, Output, Phase, Preparation, RestRequest, Session, WhiteboardRequest,
+};
 use crate::features::participants::attribute_rules;
 use crate::features::participants::join::MAX_NAME_LENGTH;
 use crate::input::emoji;
@@ -147,6 +149,9 @@ impl Session {
             }
             Request::CloseWhiteboard { whiteboard } => self.use_whiteboard(id, &whiteboard, WhiteboardRequest::Close),
             Request::Draw { whiteboard, elements } => self.draw(id, &whiteboard, elements),
+            Request::OpenNotes => self.use_notes(id, NotesRequest::Open),
+            Request::CloseNotes => self.use_notes(id, NotesRequest::Close),
+            Request::EditNotes(edit) => self.use_notes(id, NotesRequest::Edit(edit)),
             Request::TurnSlide { whiteboard, page } => self.turn_slide(id, &whiteboard, page),
             Request::Leave => {
                 // Cancel any request to move, because a client that leaves will not continue on another node.

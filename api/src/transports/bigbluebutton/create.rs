@@ -31,13 +31,14 @@ const LOCKS: [(&str, Permission); 3] = [
 ];
 
 /// The ways in which attendees can put free text before others, apart from those that a platform's room always denies:
-/// names, screens and slides. Files need the permission to chat or to draw.
+/// names, screens and slides. Files need the permission to chat or to draw, and notes that to chat.
 const FREE_TEXT: [Permission; 3] = [Permission::Chat, Permission::Ask, Permission::Draw];
 
 /// The first cluster version that can deny [`Permission::Ask`].
 const ASK_PERMISSION_SINCE: u8 = 6;
 
-/// The first cluster version that stores for how long a room may be empty, and whether it hands out documents.
+/// The first cluster version that stores for how long a room may be empty, whether it hands out documents, and
+/// whether its notes are locked.
 const NEWER_SETTINGS_SINCE: u8 = 6;
 
 /// An empty room is kept for at most a week, because it takes memory and counts as a running meeting.
@@ -198,6 +199,9 @@ fn apply_locks(call: &Call, Opening { meeting, .. }: &mut Opening) -> Result<(),
         if call.is_on("lockSettingsDisablePublicChat")? {
             deny_free_text(call, meeting);
         }
+        if call.is_on("lockSettingsDisableNotes")? {
+            lock_notes(call, meeting);
+        }
         if call.is_on("lockSettingsDisablePrivateChat")? {
             meeting.private_chat = PrivateChat::Hosts;
         }
@@ -227,6 +231,11 @@ fn deny_free_text(call: &Call, meeting: &mut NewMeeting) {
     if call.state.cluster_version() < ASK_PERMISSION_SINCE {
         meeting.features.questions_disabled |= meeting.denied.remove(&Permission::Ask);
     }
+}
+
+/// An older cluster has no notes to lock.
+fn lock_notes(call: &Call, meeting: &mut NewMeeting) {
+    meeting.denied.extend((call.state.cluster_version() >= NEWER_SETTINGS_SINCE).then_some(Permission::EditNotes));
 }
 
 /// If the policy forbids recording, the class still takes place.
@@ -265,6 +274,9 @@ fn disable_features(call: &Call, Opening { meeting, settings, .. }: &mut Opening
     features.whiteboard_enabled &= !is_off("presentation");
     if is_off("chat") {
         deny_free_text(call, meeting);
+    }
+    if is_off("sharedNotes") {
+        lock_notes(call, meeting);
     }
     if is_off("privateChat") {
         meeting.private_chat = PrivateChat::Hosts;

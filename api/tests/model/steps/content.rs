@@ -1,14 +1,16 @@
 //! Content with markers, and the sharing of recordings.
 
-use plenary_directory::model::{MediaTransport, NodeId, QualityPeriod, QualityProblem, Timestamp, Traffic};
-use plenary_directory::state::{Command, QualityReport};
+use plenary_directory::model::{MediaTransport, NodeId, NotesId, QualityPeriod, QualityProblem, Timestamp, Traffic};
+use plenary_directory::state::{Command, NotesCommand, QualityReport, StoredEdit};
 use serde_json::{Value, json};
+use uuid::Uuid;
 
 use crate::model::Outcome;
 use crate::model::content::{Source, describe};
 use crate::model::facts::{Beginning, Content, Item, Limit, Person, Secret, Status, Summary};
 use crate::model::node::text;
 use crate::model::school::{SITE, School};
+use crate::support::notes::insertion;
 use crate::support::recorder::Recorder;
 use crate::support::text_jobs::TextJobs;
 
@@ -77,6 +79,20 @@ impl School {
         // Clients wait for the message, so it comes last.
         self.create(host, Content::Chat, "/chat", |marker| json!({"message": marker, "files": [file]})).await?;
         self.advance(ITEM_LENGTH);
+        Ok(())
+    }
+
+    /// Stores an edit, as the node of a person's session does.
+    pub(super) async fn write_notes(&mut self, who: Person) -> Outcome {
+        self.skip(LONG_ABSENCE);
+        let (meeting, author) = (self.facts.meeting().id.parse().unwrap(), self.participant_id(who).parse().unwrap());
+        let (notes, room) =
+            (NotesId::from_uuid(Uuid::now_v7()), self.node.state().participant(meeting, author).unwrap().room);
+        let update = insertion((1, 0), None, &self.facts.marker(Content::Notes)).into();
+        let edits = vec![StoredEdit { author: Some(author), update, erased: [].into() }];
+        self.node.propose(Command::Notes(NotesCommand::Start { meeting, notes, room })).await?;
+        self.node.propose(Command::Notes(NotesCommand::Store { meeting, notes, edits })).await?;
+        self.facts.add(who, Content::Notes, &notes.to_string());
         Ok(())
     }
 

@@ -35,7 +35,19 @@ const SPOKEN = [
  */
 const PROSE = /^\s*\p{Lu}(?:[\p{Ll}'’]+(?:[\s.,:;!?…]|$)|\s)/u;
 /** Values that match `PROSE` but are not user-facing text. */
-const NO_PROSE = ['Bearer ', 'Enter', 'Escape', 'Files', 'Space', 'Span', 'Tab'];
+const NO_PROSE = [
+  'Backspace',
+  'Bearer ',
+  'Control',
+  'Delete',
+  'Enter',
+  'Escape',
+  'Files',
+  'Meta',
+  'Space',
+  'Span',
+  'Tab',
+];
 
 type Node = Record<string, unknown> & { type?: string };
 

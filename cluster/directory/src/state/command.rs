@@ -525,6 +525,7 @@ pub enum Command {
     Consent(ConsentCommand),
     /// Shares a recording, or withdraws its share.
     Registration(super::RegistrationCommand),
+    Notes(super::NotesCommand),
     Share(super::ShareCommand),
     Summary(super::SummaryCommand),
     Stream(super::StreamCommand),
@@ -554,8 +555,8 @@ macro_rules! feature_commands {
 
 feature_commands! {
     Account, Agenda, Archive, Audit, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover,
-    Integration, Job, LiveKit, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota, Recording,
-    Registration, Schedule, Share, Stream, Summary, Webhook, Whiteboard,
+    Integration, Job, LiveKit, Notes, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota,
+    Recording, Registration, Schedule, Share, Stream, Summary, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -652,6 +653,7 @@ enum_layout!(Command {
     530 since 6: Job(command),
     550 since 6: Summary(command),
     551 since 6: Registration(command),
+    580 since 6: Notes(command),
     520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

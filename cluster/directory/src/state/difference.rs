@@ -29,12 +29,13 @@ pub enum Topic {
     /// The pending callbacks to platforms.
     Callbacks,
     Whiteboards,
+    Notes,
     /// See [`State::forgot_at`].
     Erasures,
 }
 
 impl Topic {
-    pub(crate) const ALL: [Self; 11] = [
+    pub(crate) const ALL: [Self; 12] = [
         Self::Nodes,
         Self::Settings,
         Self::Certificates,
@@ -45,6 +46,7 @@ impl Topic {
         Self::Webhooks,
         Self::Callbacks,
         Self::Whiteboards,
+        Self::Notes,
         Self::Erasures,
     ];
 
@@ -66,6 +68,7 @@ impl Topic {
             Self::Webhooks => same!(webhooks, deliveries),
             Self::Callbacks => same!(callbacks),
             Self::Whiteboards => same!(whiteboards, whiteboard_elements),
+            Self::Notes => same!(notes),
             Self::Erasures => new.forgot_at == old.forgot_at,
         }
     }

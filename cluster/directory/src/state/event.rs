@@ -177,6 +177,8 @@ pub enum MeetingList {
     BreakoutRooms,
     /// The participants' consents to being recorded.
     Consents,
+    /// The shared notes, without their text.
+    Notes,
 }
 
 /// What an event holds besides ids, and what expiry and erasure must therefore remove from the outbox.
@@ -276,5 +278,5 @@ enum_layout!(EventKind {
     25 since 5: AllMuted { meeting, source, host },
     360 since 4: StreamChanged { meeting },
 });
-enum_layout!(MeetingList { 0 since 2: Whiteboards, 1 since 2: BreakoutRooms, 2 since 2: Consents });
+enum_layout!(MeetingList { 0 since 2: Whiteboards, 1 since 2: BreakoutRooms, 2 since 2: Consents, 3 since 6: Notes });
 enum_layout!(Ballot { 0: Poll(poll), 1: Question(question) });

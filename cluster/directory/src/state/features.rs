@@ -22,6 +22,7 @@ pub(crate) mod mail;
 pub(crate) mod meetings;
 pub(crate) mod moderation;
 pub(crate) mod nodes;
+pub(crate) mod notes;
 pub(crate) mod participants;
 pub(crate) mod people;
 pub(crate) mod placement;
@@ -74,6 +75,7 @@ pub enum FeatureRejection {
     Handover(#[from] handover::rejection::HandoverRejection),
     LiveKit(#[from] livekit::rejection::LiveKitRejection),
     Mail(#[from] mail::rejection::MailRejection),
+    Notes(#[from] notes::rejection::NotesRejection),
     Policy(#[from] policies::rejection::PolicyRejection),
     Poll(#[from] polls::rejection::PollRejection),
     Question(#[from] questions::rejection::QuestionRejection),
@@ -92,6 +94,7 @@ enum_layout!(FeatureRejection {} nested {
     Handover(handover::rejection::HandoverRejection),
     LiveKit(livekit::rejection::LiveKitRejection),
     Mail(mail::rejection::MailRejection),
+    Notes(notes::rejection::NotesRejection),
     Policy(policies::rejection::PolicyRejection),
     Poll(polls::rejection::PollRejection),
     Question(questions::rejection::QuestionRejection),

@@ -20,6 +20,7 @@ pub(crate) use super::features::files::tests as files;
 pub(crate) use super::features::mail::tests as mail;
 pub(crate) use super::features::meetings::tests::invitations;
 pub(crate) use super::features::moderation::tests as moderation;
+pub(crate) use super::features::notes::tests as notes;
 pub(crate) use super::features::participants::tests::second_device;
 pub(crate) use super::features::polls::tests as polls;
 pub(crate) use super::features::privacy::tests as privacy;

@@ -26,7 +26,7 @@ pub enum LockableSetting {
 }
 
 impl LockableSetting {
-    pub const ALL: [Self; 19] = [
+    pub const ALL: [Self; 20] = [
         Self::WaitingRoomEnabled,
         Self::GuestsAllowed,
         Self::PrivateChat,
@@ -46,6 +46,7 @@ impl LockableSetting {
         Self::Attendees(Permission::SeeAttendees),
         Self::Attendees(Permission::Ask),
         Self::Attendees(Permission::AskAnonymously),
+        Self::Attendees(Permission::EditNotes),
     ];
 
     /// The name in the API.
@@ -72,6 +73,7 @@ impl LockableSetting {
             Self::Attendees(Permission::SeeAttendees) => "attendee_permissions.see_attendees",
             Self::Attendees(Permission::Ask) => "attendee_permissions.ask",
             Self::Attendees(Permission::AskAnonymously) => "attendee_permissions.ask_anonymously",
+            Self::Attendees(Permission::EditNotes) => "attendee_permissions.edit_notes",
         }
     }
 }

@@ -40,11 +40,20 @@ class FakeNode extends Emitter<MeetingEvents> {
     if (request.type === 'edit_notes') this.#edit(request);
     if (request.type !== 'open_notes') return;
     this.tell({ update: base64(Y.encodeStateAsUpdate(this.doc)) });
-    this.tell({ synced: { first_client_id: FIRST_ID, state_vector: base64(Y.encodeStateVector(this.doc)) } });
+    this.tell({
+      synced: {
+        first_client_id: FIRST_ID,
+        state_vector: base64(Y.encodeStateVector(this.doc)),
+      },
+    });
   }
 
   tell(news: Omit<NotesUpdate, 'notes'>): void {
-    this.emit('notes_update', { type: 'notes_update', notes: this.id, ...news });
+    this.emit('notes_update', {
+      type: 'notes_update',
+      notes: this.id,
+      ...news,
+    });
   }
 
   save(): void {
@@ -52,7 +61,10 @@ class FakeNode extends Emitter<MeetingEvents> {
   }
 
   disconnect(): void {
-    this.errors = { edit_notes: 'CONNECTION_LOST', open_notes: 'CONNECTION_LOST' };
+    this.errors = {
+      edit_notes: 'CONNECTION_LOST',
+      open_notes: 'CONNECTION_LOST',
+    };
     this.emit('phase', 'reconnecting');
   }
 
@@ -232,7 +244,9 @@ it('says why notes do not open', async () => {
   node.name('notes_2', docWith('Group'));
   await pass(0);
   expect([open.status, open.error?.code, open.canEdit]).toEqual(['loading', 'QUOTA_REACHED', false]);
-  await expect(node.notes.open(Y)).rejects.toMatchObject({ code: 'QUOTA_REACHED' });
+  await expect(node.notes.open(Y)).rejects.toMatchObject({
+    code: 'QUOTA_REACHED',
+  });
 });
 
 it('forgets notes that the next node does not name', () => {
@@ -249,4 +263,24 @@ it.each(['edit_notes', 'chat', 'see_attendees'] as const)('lets only attendees n
   const settings = { ...OPEN_SETTINGS, denied: [permission] };
   const may = (role: string): boolean => mayEditNotes(settings, { role } as Member);
   expect([may('attendee'), may('presenter'), mayEditNotes(OPEN_SETTINGS, undefined)]).toEqual([false, true, false]);
+});
+
+it('trusts a node with accepted edits when the room changes or the call ends, but not after a reconnect', async () => {
+  const { node, open, refusals, type } = await openNotes();
+  type(' one');
+  await pass(60);
+  node.name('notes_2', docWith('Group'));
+  await pass(60);
+  expect(refusals).toEqual([]);
+  type(' two');
+  await pass(60);
+  node.disconnect();
+  node.id = 'notes_3';
+  node.reconnect(docWith('Main'));
+  await pass(60);
+  expect(refusals).toEqual([['NOTES_NOT_FOUND', 'Group two']]);
+  type(' three');
+  await pass(60);
+  node.emit('phase', 'ended');
+  expect(open.hasUnsavedEdits).toBe(false);
 });

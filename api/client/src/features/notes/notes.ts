@@ -3,7 +3,6 @@ import { Emitter } from '../../events';
 import type { Meeting } from '../../meeting';
 import type { MeetingSettings, Member, NotesInfo } from '../../protocol/messages';
 import type { NotesView } from '../../rest/generated';
-import { isPermitted } from '../moderation/hosts';
 import type { OpenNotes } from './open-notes';
 import type { Yjs, YjsDoc } from './yjs';
 
@@ -15,7 +14,7 @@ export interface NotesEvents {
 /** Whether a participant may edit notes. Notes would otherwise be a way around a closed chat or a hidden audience. */
 export function mayEditNotes(settings: MeetingSettings, member: Member | undefined): boolean {
   if (member?.role !== 'attendee') return member !== undefined;
-  return (['edit_notes', 'chat', 'see_attendees'] as const).every((one) => isPermitted(one, settings, member));
+  return (['edit_notes', 'chat', 'see_attendees'] as const).every((one) => !settings.denied.includes(one));
 }
 
 /** Each room has one document for each occurrence. Methods other than `open` throw an `ApiError`. */

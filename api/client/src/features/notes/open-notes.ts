@@ -26,6 +26,8 @@ interface Edit {
   /** The sequence number of the request with this edit. Undefined if it has to be sent. */
   sequence?: number | undefined;
   isAccepted?: boolean;
+  /** Whether our node has accepted it, even before we started again. */
+  wasAccepted?: boolean;
 }
 
 /** The name of the `Y.Text`. */
@@ -39,7 +41,7 @@ const INTERVAL_MS = 60;
 const RETRY_MS = 1_000;
 /** The delay before opening again after a refusal, such as a quota, which an administrator may lift. */
 const REFUSED_RETRY_MS = 10_000;
-/** How long the authors of text that the node lacks get to send it again, before we give it up as deleted. */
+/** How long the authors of text that the node lacks get to send it again, before we send it ourselves. */
 const BEHIND_MS = 20_000;
 
 const INTERRUPTIONS = ['CONNECTION_LOST', 'NOT_JOINED', 'NO_QUORUM', 'INTERNAL'];
@@ -76,18 +78,26 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
     private readonly Y: Yjs<Doc>,
     private readonly meeting: Meeting,
     /** Settles `Notes.open`. */
-    private opening: { resolve(notes: OpenNotes<Doc>): void; reject(error: PlenaryError): void } | undefined,
+    private opening:
+      | {
+          resolve(notes: OpenNotes<Doc>): void;
+          reject(error: PlenaryError): void;
+        }
+      | undefined,
   ) {
     super();
     this.doc = new Y.Doc();
     this.#unsubscribe = [
       meeting.on('phase', (phase) => {
         if (phase === 'ended' && this.opening !== undefined) return this.close();
+        if (phase === 'ended' && !this.#isInterrupted) this.#forgetAccepted();
         this.#isInterrupted ||= phase !== 'live';
         this.#report();
       }),
       meeting.on('joined', () => {
         this.#behind = undefined;
+        // The node that accepted them may have failed.
+        for (const edit of this.#unsaved) edit.wasAccepted = false;
         this.#open();
       }),
       meeting.on('room', () => this.#open()),
@@ -167,6 +177,7 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
     if (isNew && this.#parts === undefined) return this.#open();
     const parts = [...(this.#parts ?? []), last].filter((part) => part.notes === notes);
     if (isNew) {
+      this.#forgetAccepted();
       this.#discard(new PlenaryError('NOTES_NOT_FOUND', 'the notes were closed before the edits were saved'));
       if (this.#isClosed) return;
       const doc = (this.doc = new this.Y.Doc());
@@ -257,7 +268,7 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
   }
 
   #accepted(edits: Edit[]): void {
-    for (const edit of edits) edit.isAccepted = true;
+    for (const edit of edits) edit.isAccepted = edit.wasAccepted = true;
     if (this.#behind?.edit?.isAccepted === true) this.#behind = undefined;
     this.#isInterrupted = false;
     this.#report();
@@ -276,6 +287,11 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
     this.#pause(retryDelay(error));
     this.#isInterrupted = !DELAYS.includes(code);
     this.#report();
+  }
+
+  /** A node stores what it has accepted, even after we have left the room or the call. */
+  #forgetAccepted(): void {
+    this.#unsaved = this.#unsaved.filter(({ wasAccepted }) => wasAccepted !== true);
   }
 
   #isStuck(): boolean {

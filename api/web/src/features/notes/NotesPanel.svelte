@@ -1,6 +1,5 @@
 <script lang="ts">
   // The shared notes in the side panel.
-  import { canModerate } from '@plenary/client';
   import type { ComponentProps } from 'svelte';
 
   import { usePanelMenu } from '../../ui/panel-menu';
@@ -10,11 +9,11 @@
 
   let props: ComponentProps<typeof NotesView> = $props();
 
-  const { notes, roster, notices } = $derived(props);
+  const { notes, permissions, notices } = $derived(props);
 
   usePanelMenu(() => {
     const { current, meeting } = notes;
-    if (current === undefined || !canModerate(roster.self)) return [];
+    if (current === undefined || !permissions.isRegularHost) return [];
     const { delete: label, deleteQuestion: question, deleteHint: hint } = words;
     const run = (): Promise<void> =>
       meeting.notes

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The open notes with their status and actions, in the panel or on the stage.
-  import { canModerate, isPermitted, mayEditNotes } from '@plenary/client';
+  import { canModerate, mayEditNotes } from '@plenary/client';
   import { onMount, type Snippet, untrack } from 'svelte';
 
   import { Copier } from '../../ui/copier.svelte';
@@ -39,7 +39,7 @@
   const isEditable = $derived(mayEditNotes(settings, roster.self));
   /** What keeps attendees from editing. Hosts see it too. */
   const obstacle = $derived(
-    (['see_attendees', 'chat', 'edit_notes'] as const).find((name) => !isPermitted(name, settings, undefined)),
+    (['see_attendees', 'chat', 'edit_notes'] as const).find((name) => settings.denied.includes(name)),
   );
   const isLocked = $derived(obstacle !== undefined);
   const isLockedByPolicy = $derived(
@@ -63,7 +63,8 @@
   {#if current && (isHost || permissions.denial('share_screen') === undefined)}
     {@const label = current.shown ? words.hide : words.show}
     <IconButton
-      icon={current.shown ? 'close' : 'screen'}
+      icon="screen"
+      look={current.shown ? 'accent-colours' : 'hover-fill'}
       {label}
       testid="notes-show"
       onclick={() => run(label, current.shown ? meeting.notes.hide(current.id) : meeting.notes.show(current.id))}

@@ -3810,7 +3810,7 @@ export const live: LiveTexts = {
       undo: 'Annuler',
       redo: 'Rétablir',
     },
-    turned: (tool, state) => (state === 'on' ? `${tool} : activé` : `${tool} : désactivé`),
+    turned: (tool, state) => (state === 'on' ? `${tool}\u00a0: activé` : `${tool}\u00a0: désactivé`),
     address: 'Adresse web ou e-mail',
     linkHint: 'Pour ouvrir un lien dans les notes, cliquez dessus, ou placez-y le curseur et appuyez sur Alt + Entrée.',
     badAddress: 'Saisissez une adresse web ou e-mail, sans espaces.',

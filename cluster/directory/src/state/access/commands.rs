@@ -7,8 +7,8 @@ use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
     AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
     CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
-    JobCommand, LiveKitCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand, PollCommand,
-    ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, RegistrationCommand,
+    JobCommand, LiveKitCommand, NotesCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand,
+    PollCommand, ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, RegistrationCommand,
     ScheduleCommand, ShareCommand, StreamCommand, SummaryCommand, WebhookCommand, WhiteboardCommand,
 };
 
@@ -282,6 +282,12 @@ impl Command {
                 | RecordingCommand::JoinParts { .. } => keeps_access(NONE),
                 RecordingCommand::Start { .. } | RecordingCommand::Resume { .. } => keeps_access(RECORD),
             },
+            Self::Notes(
+                NotesCommand::Start { .. }
+                | NotesCommand::Store { .. }
+                | NotesCommand::Show { .. }
+                | NotesCommand::Delete { .. },
+            ) => keeps_access(NONE),
             Self::Registration(command) => match command {
                 RegistrationCommand::Request { .. } => keeps_access(NONE),
                 RegistrationCommand::Confirm { .. } => changes_access(NONE),

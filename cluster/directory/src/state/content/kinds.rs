@@ -5,7 +5,7 @@ use super::tables::other_tables;
 use crate::format::enum_layout;
 use crate::model::WhiteboardId;
 use crate::state::features::{
-    attendance, breakouts, captions, chat, files, polls, quality, questions, recordings, registrations, stays,
+    attendance, breakouts, captions, chat, files, notes, polls, quality, questions, recordings, registrations, stays,
     whiteboards,
 };
 
@@ -47,6 +47,8 @@ content_kinds! {
     PlannedGroups: breakouts::plans::CONTENT,
     /// The registrations that wait for approval or were declined. An approved one is part of a participant's record.
     Registrations: registrations::content::CONTENT,
+    /// The shared notes of each room.
+    Notes: notes::content::CONTENT,
 }
 
 /// What a segment holds. Kinds are kept apart, so that reading the chat doesn't load years of captions.
@@ -65,6 +67,8 @@ pub enum SegmentKind {
     /// The records of the packed slides and images of whiteboards.
     Files,
     Summaries,
+    /// Closed notes and their edits.
+    Notes,
 }
 
 enum_layout!(SegmentKind {
@@ -77,6 +81,7 @@ enum_layout!(SegmentKind {
     6 since 4: Drawing(whiteboard),
     7 since 6: Files,
     8 since 6: Summaries,
+    9 since 6: Notes,
 });
 
 impl SegmentKind {
@@ -91,6 +96,7 @@ impl SegmentKind {
             Self::Drawing(_) => ContentKind::Whiteboards,
             Self::Files => ContentKind::Files,
             Self::Summaries => ContentKind::Summaries,
+            Self::Notes => ContentKind::Notes,
         }
     }
 }

@@ -164,6 +164,10 @@ impl Scenario {
                     groups,
                 }));
             }
+            ContentKind::Notes => {
+                self.run(notes::start(1, 1, None));
+                (2..=3).for_each(|author| self.run(notes::write(1, 1, author, "Text")));
+            }
             ContentKind::Registrations => {
                 let set = |registration| MeetingPatch {
                     guests_allowed: Some(true),

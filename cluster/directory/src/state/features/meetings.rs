@@ -261,6 +261,9 @@ impl State {
             self.reset_rehearsed_decks(id, meeting.started_at);
             self.reset_rehearsed_polls(id);
         }
+        if is_preparation && !self.is_backstage(id) {
+            self.keep_prepared_notes(id);
+        }
         self.close_backstage(id);
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);

@@ -43,7 +43,8 @@ impl State {
                 | Permission::ShareFiles
                 | Permission::SeeAttendees
                 | Permission::Ask
-                | Permission::AskAnonymously => false,
+                | Permission::AskAnonymously
+                | Permission::EditNotes => false,
             }
     }
 

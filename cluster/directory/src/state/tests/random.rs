@@ -202,6 +202,7 @@ pub(crate) fn step() -> impl Strategy<Value = Step> {
         (who.clone(), 0..8_u8, any::<bool>()).prop_map(|((m, n, p), what, yes)| files::any_command(m, n, p, what, yes)),
         (who.clone(), 0..8_u8, 0..5_u8)
             .prop_map(|((m, n, p), what, number)| whiteboards::any_command(m, n, p, what, number)),
+        (who.clone(), 0..8_u8, any::<bool>()).prop_map(|((m, n, p), what, yes)| notes::any_command(m, n, p, what, yes)),
         (who, 0..12_u8, any::<bool>()).prop_map(|((m, n, p), what, yes)| breakouts::any_command(m, n, p, what, yes)),
         (0..3_u128, 0..16_u8, any::<bool>()).prop_map(|(n, what, yes)| webhooks::any_command(n, what, yes)),
     ];

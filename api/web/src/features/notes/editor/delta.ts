@@ -20,9 +20,17 @@ interface Draft {
   key: string;
 }
 
+/** One long link can span many lines, so keys have its number instead. */
+const linkNumbers = new Map<string, number>();
+
+function numberOf(link: string): string {
+  if (!linkNumbers.has(link)) linkNumbers.set(link, linkNumbers.size);
+  return String(linkNumbers.get(link));
+}
+
 /** Adds a run to a line's key. Two lines of one kind with the same key are equal. */
 const keyOf = (text: string, { bold, italic, link }: Attributes): string =>
-  `${bold === true ? 'b' : ''}${italic === true ? 'i' : ''}${typeof link === 'string' ? link : ''}\n${text}\n`;
+  `${bold === true ? 'b' : ''}${italic === true ? 'i' : ''}${typeof link === 'string' ? numberOf(link) : ''}\n${text}\n`;
 
 const keys = new WeakMap<Node, string>();
 

@@ -13,6 +13,7 @@ import { backspace, deleteForward, enter, kindAt, linkAt, RULES, setLink, toggle
 import { paste } from './paste';
 import { schema } from './schema';
 import { type Tool, TOOLS, type ToolStates } from './tools';
+import { TypingGuard } from './typing-guard';
 
 export interface Listeners {
   onchange: (tools: ToolStates) => void;
@@ -32,6 +33,7 @@ export class NotesView {
   readonly #view: EditorView;
   readonly #binding: Binding;
   readonly #listeners: Listeners;
+  readonly #guard = new TypingGuard();
 
   /** The view is read-only until `configure` is called. */
   constructor(parent: HTMLElement, doc: Y.Doc, listeners: Listeners) {
@@ -57,8 +59,7 @@ export class NotesView {
         editable && button === 0 && !shiftKey && target instanceof Element && openLink(target.closest('a')?.href),
       handleDOMEvents: {
         keydown: (_, event) => {
-          // Someone who is typing when the notes are locked must not turn on their microphone with an M.
-          if (event.key.length === 1 && !event.ctrlKey && !event.metaKey) event.stopPropagation();
+          this.#guard.onkeydown(event);
           // ProseMirror would swallow Escape, which closes the panel.
           return event.key === 'Escape';
         },
@@ -89,6 +90,7 @@ export class NotesView {
   destroy(): void {
     this.#binding.destroy();
     this.#view.destroy();
+    this.#guard.outlastEditor();
   }
 
   configure({ isEditable, label }: { isEditable: boolean; label: string }): void {

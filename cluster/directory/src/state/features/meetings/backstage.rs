@@ -14,6 +14,7 @@ impl State {
             self.close_backstage(id);
             // Attendees get whatever is open or shown when they arrive.
             self.close_polls(id);
+            self.close_notes(id);
             self.clear_rehearsed_boards(id, meeting.started_at);
             self.reset_rehearsed_decks(id, meeting.started_at);
             self.keep_only_current_pages(id);

@@ -36,6 +36,7 @@ enum_layout!(Permission {
     10 since 5: SeeAttendees,
     11 since 6: Ask,
     12 since 6: AskAnonymously,
+    13 since 6: EditNotes,
 });
 struct_layout!(RecordingConfig {
     auto_record,
