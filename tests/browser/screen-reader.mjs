@@ -125,6 +125,29 @@ async function readAndType({ ada }) {
   await says(ada, 'typed-line', 'Bo (Guest): no thanks');
 }
 
+async function takeNotes({ ada }) {
+  await pressShortcut(ada, 'n');
+  await click(ada, 'notes-editor');
+  await ada.keyboard.type('# Optics\n- lenses\nwww.example.org\n\n');
+  await orca.moveTo('Meeting controls', 'F6');
+  await orca.moveTo('Notes');
+  await orca.press('Return');
+  await orca.says(/Notes.*heading/u);
+  await orca.moveTo('Formatting tool bar');
+  await orca.moveTo('Heading 1 toggle button pressed', 'Right');
+  await orca.moveTo('Shared notes');
+  await orca.moveTo(/list with 2 items.*lenses/iu, 'Down');
+  await orca.moveTo(/www\.example\.org.*link/u, 'Down');
+  await orca.moveTo(/Optics.*heading level 1/u, 'Up');
+  await orca.press('ctrl+End');
+  await orca.press('ctrl+b');
+  await orca.says('Bold on');
+  await orca.type('mirrors');
+  await byId(ada, 'notes-editor').locator('strong', { hasText: 'mirrors' }).waitFor();
+  await orca.press('Escape');
+  await orca.says('Notes');
+}
+
 async function hearHost({ request }) {
   await request('POST', 'participants/mute', {});
   await orca.says('The host muted you.');
@@ -146,7 +169,7 @@ test('a student follows a lecture with Orca', { timeout: 900_000 }, async (t) =>
   const request = (method, path, body) => ask(method, origin, `/api/meeting/${id}/${path}`, { token, body });
   const ada = await join(await visit(shared.browser, `${origin}/m/${id}`, { devices: false, prepare: signedIn(token) }), 'Ada');
   const bo = await enter(`${origin}/m/${id}`);
-  for (const step of [hearMessages, useChords, voteOnScreen, voteInPanel, readSlide, passWhiteboard, readAndType, hearHost, leave]) {
+  for (const step of [hearMessages, useChords, voteOnScreen, voteInPanel, readSlide, passWhiteboard, readAndType, takeNotes, hearHost, leave]) {
     const from = orca.spoken.length;
     await step({ ada, bo, request });
     t.diagnostic(`${step.name}: ${orca.spoken.slice(from).join(' | ')}`);
