@@ -136,9 +136,9 @@ async function takeNotes({ ada }) {
   await orca.moveTo('Formatting tool bar');
   await orca.moveTo('Heading 1 toggle button pressed', 'Right');
   await orca.moveTo('Shared notes');
-  await orca.moveTo(/list with 2 items.*lenses/iu, 'Down');
+  await orca.moveTo(/• lenses/u, 'Down');
   await orca.moveTo(/www\.example\.org.*link/u, 'Down');
-  await orca.moveTo(/Optics.*heading level 1/u, 'Up');
+  await orca.moveTo('Optics', 'Up');
   await orca.press('ctrl+End');
   await orca.press('ctrl+b');
   await orca.says('Bold on');

@@ -14,7 +14,7 @@ pub(crate) fn start(m: u128, n: u128, breakout: Option<u128>) -> Command {
 }
 
 pub(crate) fn write(m: u128, n: u128, p: u128, text: &str) -> Command {
-    let edit = StoredEdit { author: Some(person(p)), update: text.as_bytes().into(), erased: *b"-".into() };
+    let edit = StoredEdit { author: Some(person(p)), update: text.as_bytes().into(), erased: b"-"[..].into() };
     Command::Notes(NotesCommand::Store { meeting: meeting(m), notes: notes(n), edits: vec![edit] })
 }
 
