@@ -30,6 +30,7 @@ import { frameGates } from './media/frame-gates';
 import { ReceivedMedia } from './media/received';
 import { Subscriptions } from './media/subscriptions';
 import { isLibraryEvent, type MeetingEvents } from './meeting-events';
+import { parseLink } from './meeting-link';
 import type { JoinOptions, MeetingOptions, PrepareOptions } from './meeting-options';
 import type {
   Close,
@@ -98,11 +99,7 @@ export class Meeting extends Emitter<MeetingEvents> {
    */
   constructor(link: string, options: MeetingOptions = {}) {
     super();
-    // The fragment may hold a secret, which must not get into a request or an error message.
-    const [url = ''] = link.split('#');
-    const [, server, id] = /^(https?:\/\/.+?\/)m\/([\w-]+)/u.exec(url) ?? [];
-    if (server === undefined || id === undefined)
-      throw new PlenaryError('INVALID_LINK', `${url}: expected a link such as https://meet.example.org/m/MEETING_ID`);
+    const { server, id } = parseLink(link);
     this.id = id;
     const { token: userToken, fetch, WebSocket } = options;
     const client = { name: 'plenary-client', version: VERSION, ...options.client };
@@ -120,7 +117,6 @@ export class Meeting extends Emitter<MeetingEvents> {
     this.#elements = new Elements(this.received, (id) =>
       id === this.participantId ? this.#tracks.bySource() : undefined,
     );
-    const openTransport = (at: string): ReturnType<typeof openSocket> => openSocket(at, WebSocket);
 
     this.#connection = new Connection(
       {
@@ -131,7 +127,7 @@ export class Meeting extends Emitter<MeetingEvents> {
         warmStandby: options.warmStandby === true,
         startWorkers: () => this.#startWorkers(),
         encryption: () => this.#encryption?.call,
-        openTransport,
+        openTransport: (at) => openSocket(at, WebSocket),
         tracks: () => this.#tracks.bySource(),
         published: () => this.#tracks.infos(),
         participants: () => this.everyone.keys(),
