@@ -75,8 +75,10 @@ async fn an_erasure_removes_an_abandoned_transfer() {
 
 /// Stops a member and starts it again. Returns the number of sessions in sled, and in its state after the start.
 async fn restart(cluster: &mut Cluster, place: usize) -> (usize, usize) {
-    let id = cluster.node(place).id();
+    let (id, mut writer) = (cluster.node(place).id(), cluster.node(place).view.fault());
     let folder = cluster.kill(place).await;
+    // The row writer outlives the log, and sled has no lock while the writer replaces the database.
+    while writer.changed().await.is_ok() {}
     let in_rows = retry(|| async { Store::open(folder.path(), id) }).await.machine.view().state().sessions();
     let node = start(&cluster.mesh, id.number(), &folder).await;
     node.wait_recovered(TIMEOUT).await.expect("recovers");
