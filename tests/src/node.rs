@@ -330,13 +330,14 @@ impl Node {
     /// Runs `plenary` with these arguments for this node's data folder, and returns its output.
     ///
     /// # Errors
-    /// When the command fails, with its error output.
+    /// When the command fails, with all its output.
     pub async fn command(&self, arguments: &[&str]) -> Result<String> {
         let mut command = tokio::process::Command::new(binary::plenary()?);
         command.args(arguments).arg("--data-dir").arg(self.data_dir()).stdin(Stdio::null()).kill_on_drop(true);
         let output = command.output().await?;
-        ensure!(output.status.success(), "plenary {arguments:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-        Ok(String::from_utf8(output.stdout)?.trim().to_owned())
+        let (printed, errors) = (String::from_utf8(output.stdout)?, String::from_utf8_lossy(&output.stderr));
+        ensure!(output.status.success(), "plenary {arguments:?}: {}{printed}", errors.trim());
+        Ok(printed.trim().to_owned())
     }
 
     /// The status of the cluster according to this node, with its media links.
