@@ -412,6 +412,8 @@ export class Api {
       const timer = setTimeout(() => limit.abort(), isFile ? FILE_TIMEOUT_MS : timeout);
       const response = await this.#fetch(`${server}${path}`, init).catch(() => undefined);
       if (isFile) clearTimeout(timer);
+      // The timer also limits the reading of the body, but must not keep a Node.js process alive.
+      (timer as { unref?: () => void }).unref?.();
       return response;
     };
     let response = await ask(first);
