@@ -3,7 +3,7 @@
 import type { FrameMessage, ParentMessage } from './messages';
 
 const ALLOW = "camera 'none'; microphone 'none'; autoplay 'none'";
-/** The frame may be unable to resume the call. The node then gives up the place by itself. */
+/** The frame may be unable to resume the call. The session then times out on the node. */
 const TIMEOUT_MS = 15_000;
 
 /** `src` and `state` are those of the destroyed frame. */

@@ -68,7 +68,7 @@ export class Notes extends Emitter<NotesEvents> {
     await this.meeting.rest('PATCH', pathOf(notes), { shown: false });
   }
 
-  /** For hosts. Whoever has the notes open continues with empty ones. */
+  /** For hosts. Clients that have the notes open continue with empty ones. */
   async delete(notes: string): Promise<void> {
     await this.meeting.rest('DELETE', pathOf(notes));
   }

@@ -58,7 +58,7 @@
 <div class="bar flex-row">
   {@render heading?.()}
   <span class="panel-hint truncate flex-fill" data-testid="notes-status" data-status={status}>
-    {error === undefined ? words.status[status] : ''}
+    {error === undefined && !(refused && status === 'saved') ? words.status[status] : ''}
   </span>
   {#if current && (isHost || permissions.denial('share_screen') === undefined)}
     {@const label = current.shown ? words.hide : words.show}
@@ -100,7 +100,7 @@
 {#if refused}
   <div class="problem warn-colours" data-testid="notes-refused" {@attach returnFocus}>
     <p><strong>{words.refused}</strong><br />{refused.reason}</p>
-    <div class="wrap-row">
+    <div class="control-row">
       <button
         type="button"
         class="button small"

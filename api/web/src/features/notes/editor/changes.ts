@@ -21,7 +21,7 @@ const PIECE = 2000;
 
 /** `caret` is the offset where the user was editing. It decides which of several equal characters is the new one. */
 export function changesOf(tr: Transaction, caret: number): Change[] {
-  // Each step is compared by itself, or dragging a word would replace all that is between its two places.
+  // Each step is compared separately, or dragging a word would replace all that is between its two places.
   const docs = tr.docs.filter((_, index) => {
     const previous = tr.steps[index - 1];
     return !(previous instanceof AddMarkStep || previous instanceof RemoveMarkStep);
