@@ -33,7 +33,7 @@ nodes, but the quantiles of summaries cannot.
 """
 
 # Strings in the product that look like the name of a metric, but are not.
-NOT_METRICS = {"plenary_user", "plenary_sign_in", "plenary_provider"}
+NOT_METRICS = {"plenary_user", "plenary_sign_in", "plenary_provider", "plenary_room"}
 
 # The macro of the crate `metrics` for each type.
 MACROS = {"counter": "counter", "gauge": "gauge", "histogram": "histogram", "summary": "histogram"}

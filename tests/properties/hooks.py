@@ -14,8 +14,9 @@ import urllib.request
 import schemathesis
 from valid_requests import CALLERS, DESTROYS, FORM, HOST, MEETING, RECORDING, URL, account, ask, member, stop_streams, streamed, token, valid_request
 
-# These operations need an identity provider, an LDAP server, a mail server or a model, which this node does not have.
+# These operations need an identity provider, an LDAP server, a mail server, a model or LibreOffice, which this node need not have.
 NEED_SERVERS = {
+    f"POST {MEETING}/slide-conversion",
     "POST /api/auth/ldap/test",
     "POST /api/auth/reset/request",
     *(f"{method} {MEETING}/registrations{path}" for method, path in (("POST", ""), ("POST", "/confirm"), ("PATCH", ""))),
