@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 import { eventually, join, receivesMedia } from './lib/browser.mjs';
-import { fileMaker, fileWith, hugePicture, RARE_FONT } from './lib/office.mjs';
+import { fileMaker, fileWith, hugePicture, RARE_FONT } from './lib/documents.mjs';
 import { chooseFile, colourOf, dropFile, pdfFile } from './lib/pdf.mjs';
 import { byId, click, says } from './lib/steps.mjs';
 import { fromMore, isGone, joinAsHost, schedule, showsNumbers, showsSlide, story, turn } from './lib/stories.mjs';

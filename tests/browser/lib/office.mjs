@@ -1,82 +1,113 @@
-// Writes office documents with LibreOffice, and pictures with ffmpeg.
+// An office network with a firewall, a DNS server and a certificate authority that its browsers trust. The office is the
+// network namespace of the tests. The servers are in another one, on the other side of the firewall.
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { crc32, deflateSync } from 'node:zlib';
+
+import { CHROMIUM, launch } from './browser.mjs';
+import { FIREFOX, launchFirefox } from './firefox.mjs';
+import { addHost, addInterface } from './network.mjs';
 
 const run = promisify(execFile);
 
-const NAMESPACES = Object.entries({ office: 'office', text: 'text', style: 'style', draw: 'drawing', svg: 'svg-compatible' })
-  .map(([prefix, name]) => `xmlns:${prefix}="urn:oasis:names:tc:opendocument:xmlns:${name}:1.0"`)
-  .join(' ');
-const WHOLE_PAGE = 'svg:x="1cm" svg:y="1cm" svg:width="15cm" svg:height="10cm"';
+export const DOMAIN = 'meet.test';
+export const SERVERS = ['192.0.2.11', '192.0.2.12', '192.0.2.13'];
+const OFFICE = '192.0.2.1';
+const RESOLVER = '127.0.0.53';
 
-/** A font that no system has. */
-export const RARE_FONT = 'Plenary Script';
+/** What the firewall passes on TCP port 443. It drops all other ports, and UDP. */
+const PASSES = {
+  anything: 'tcp dport 443 accept',
+  // The first bytes must be those of a TLS handshake record. Packets without data match neither rule for `@ih`.
+  tls: `ct mark 1 accept
+    tcp dport 443 @ih,0,16 0x1603 ct mark set 1 accept
+    tcp dport 443 @ih,0,8 >= 0 drop
+    tcp dport 443 accept`,
+};
 
-const paragraph = (text) => `<text:p><text:span text:style-name="rare">${text}</text:span></text:p>`;
-
-function flatDocument(kind, body) {
-  const font = `<office:font-face-decls><style:font-face style:name="${RARE_FONT}" svg:font-family="'${RARE_FONT}'"/></office:font-face-decls>`;
-  const style = `<style:style style:name="rare" style:family="text"><style:text-properties style:font-name="${RARE_FONT}"/></style:style>`;
-  return `<?xml version="1.0"?><office:document ${NAMESPACES} xmlns:xlink="http://www.w3.org/1999/xlink" office:version="1.3"
-    office:mimetype="application/vnd.oasis.opendocument.${kind}">${font}<office:automatic-styles>${style}</office:automatic-styles>
-    <office:body><office:${kind}>${body}</office:${kind}></office:body></office:document>`;
-}
-
-export const fileWith = (name, content) => ({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(content) });
-
-/** A small PNG whose pixels would take 3.6 GB. */
-export function hugePicture(name) {
-  const side = 30_000;
-  const word = (number) => Buffer.from(number.toString(16).padStart(8, '0'), 'hex');
-  const chunk = (type, data) => {
-    const body = Buffer.concat([Buffer.from(type), data]);
-    return Buffer.concat([word(data.length), body, word(crc32(body))]);
-  };
-  const head = Buffer.concat([word(side), word(side), Buffer.from([1, 0, 0, 0, 0])]);
-  const rows = deflateSync(Buffer.alloc(side * (1 + side / 8)));
-  return fileWith(name, Buffer.concat([Buffer.from('89504e470d0a1a0a', 'hex'), chunk('IHDR', head), chunk('IDAT', rows), chunk('IEND', Buffer.alloc(0))]));
-}
-
-/** Makes files in a folder that is deleted after the test. */
-export async function fileMaker(t) {
-  const folder = await mkdtemp(join(tmpdir(), 'plenary-office-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const read = async (name) => fileWith(name, await readFile(join(folder, name)));
-  async function save(name, flatExtension, xml) {
-    const [base, extension] = name.split('.');
-    await writeFile(join(folder, `${base}.${flatExtension}`), xml);
-    await run('soffice', [`-env:UserInstallation=file://${folder}/profile`, '--headless', '--convert-to', extension, `${base}.${flatExtension}`], { cwd: folder });
-    return read(name);
-  }
-  const slide = (number) => `<draw:page><draw:frame ${WHOLE_PAGE}><draw:text-box>${paragraph(`Page ${number}`)}</draw:text-box></draw:frame></draw:page>`;
+/** Creates the network. `names` maps DNS names to their addresses, which are always returned in this order. */
+export async function startOffice(names) {
+  const folder = await mkdtemp(join(tmpdir(), `plenary-${process.pid}-office-`));
+  addInterface(`${OFFICE}/24`);
+  const outside = await addHost(SERVERS.map((address) => `${address}/24`));
+  const resolver = await startResolver(names);
+  const certificates = await createCertificates(folder);
+  await writeFile(join(folder, 'resolv.conf'), `nameserver ${RESOLVER}\n`);
   return {
-    /** Two slides, "Page 1" and "Page 2". */
-    presentation: (name) => save(name, 'fodp', flatDocument('presentation', slide(1) + slide(2))),
-    text: (name) => save(name, 'fodt', flatDocument('text', paragraph('Page 1'))),
-    /** A text whose section LibreOffice can fill from a file of this machine. */
-    async linkingText(name, secret) {
-      const source = `<text:section-source xlink:href="file://${folder}/secret.txt" text:filter-name="Text"/>`;
-      const file = await save(name, 'fodt', flatDocument('text', `${paragraph('Page 1')}<text:section text:name="linked">${source}<text:p/></text:section>`));
-      await writeFile(join(folder, 'secret.txt'), secret);
-      return file;
+    folder,
+    ...certificates,
+    /** The start of a command that runs on the servers' side of the firewall. */
+    outside,
+    /** Makes the firewall pass only `tls`, or `anything`, on port 443. It refuses connections to the `refused` addresses. */
+    async pass(what, refused = []) {
+      const refusals = refused.map((address) => `ip daddr ${address} meta l4proto tcp reject with tcp reset\n`).join('');
+      const rules = `flush ruleset\ntable inet firewall { chain out {\ntype filter hook output priority 0; policy drop\noif lo accept\n${refusals}${PASSES[what]}\n}\n}\n`;
+      await writeFile(join(folder, 'firewall'), rules);
+      await run('nft', ['-f', join(folder, 'firewall')]);
     },
-    /** A text with this many tables inside each other. */
-    async nestedText(name, depth) {
-      await save(name, 'fodt', flatDocument('text', paragraph('Page 1')));
-      await run('python3', ['-m', 'zipfile', '-e', name, 'parts'], { cwd: folder });
-      const [open, close] = ['<table:table><table:table-column/><table:table-row><table:table-cell>', '</table:table-cell></table:table-row></table:table>'];
-      const content = join(folder, 'parts/content.xml');
-      await writeFile(content, (await readFile(content, 'utf8')).replace('</office:text>', `${open.repeat(depth)}${close.repeat(depth)}</office:text>`));
-      await run('python3', ['-m', 'zipfile', '-c', `../${name}`, 'mimetype', 'content.xml', 'styles.xml', 'META-INF'], { cwd: join(folder, 'parts') });
-      return read(name);
+    launchChromium: () => launchTrusting(folder, certificates.authority),
+    async launchFirefox() {
+      const userDataDir = join(folder, 'profile');
+      await trust(userDataDir, certificates.authority);
+      return launchFirefox({}, { userDataDir, executablePath: await withOfficeSettings(folder, 'firefox', FIREFOX) });
     },
-    async picture(name, colour) {
-      await run('ffmpeg', ['-v', 'error', '-f', 'lavfi', '-i', `color=${colour}:s=320x180,format=rgba`, '-frames:v', '1', name], { cwd: folder });
-      return read(name);
+    async stop() {
+      resolver.close();
+      await rm(folder, { recursive: true, force: true });
     },
   };
+}
+
+/** Starts a Chromium that trusts the authority, and uses the `resolv.conf` in the folder. */
+export async function launchTrusting(folder, authority) {
+  await trust(join(folder, '.pki', 'nssdb'), authority);
+  return launch([], [], await withOfficeSettings(folder, 'chromium', CHROMIUM));
+}
+
+/** Answers DNS queries for IPv4 addresses (RFC 1035 §4.1). */
+export async function startResolver(names, listen = RESOLVER) {
+  const socket = createSocket('udp4');
+  socket.on('message', (query, { address, port }) => {
+    const labels = [];
+    let at = 12;
+    for (; query[at] > 0; at += query[at] + 1) labels.push(query.toString('ascii', at + 1, at + 1 + query[at]));
+    const found = names[labels.join('.').toLowerCase()];
+    const addresses = query.readUInt16BE(at + 1) === 1 ? (found ?? []) : [];
+    const header = [query[0], query[1], 0x81, found === undefined ? 0x83 : 0x80, 0, 1, 0, addresses.length, 0, 0, 0, 0];
+    // Each record points to the name in the question, and is valid for 300 s.
+    const records = addresses.flatMap((one) => [0xc0, 12, 0, 1, 0, 1, 0, 0, 1, 44, 0, 4, ...one.split('.').map(Number)]);
+    socket.send(Buffer.from([...header, ...query.subarray(12, at + 5), ...records]), port, address);
+  });
+  socket.bind(53, listen);
+  await once(socket, 'listening');
+  return socket;
+}
+
+/** Creates an authority, and a certificate for the domain and the names below it. Returns the paths of the files. */
+export async function createCertificates(folder) {
+  const [authority, authorityKey, certificate, key] = ['authority.pem', 'authority.key', 'site.pem', 'site.key'].map((name) => join(folder, name));
+  const create = (...args) => run('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-days', '60', ...args]);
+  await create('-subj', '/CN=Office', '-out', authority, '-keyout', authorityKey);
+  const extensions = ['basicConstraints=CA:FALSE', `subjectAltName=DNS:${DOMAIN},DNS:*.${DOMAIN}`].flatMap((extension) => ['-addext', extension]);
+  await create('-subj', `/CN=${DOMAIN}`, '-out', certificate, '-keyout', key, '-CA', authority, '-CAkey', authorityKey, ...extensions);
+  return { authority, certificate, key };
+}
+
+/** Creates a certificate database, as both browsers use it, that trusts the authority. */
+async function trust(folder, authority) {
+  await mkdir(folder, { recursive: true });
+  await run('certutil', ['-N', '-d', `sql:${folder}`, '--empty-password']);
+  await run('certutil', ['-A', '-d', `sql:${folder}`, '-n', 'Office', '-t', 'C,,', '-i', authority]);
+}
+
+/** Writes a script that runs a browser with the office's DNS server and home folder, and returns its path. */
+async function withOfficeSettings(folder, name, browser) {
+  const script = join(folder, name);
+  const inside = 'mount --bind "$HOME/resolv.conf" /etc/resolv.conf && exec "$0" "$@"';
+  await writeFile(script, `#!/bin/sh\nHOME='${folder}' exec unshare --mount sh -c '${inside}' '${browser}' "$@"\n`, { mode: 0o755 });
+  return script;
 }
