@@ -18,6 +18,7 @@ pub mod layer;
 mod limits;
 pub mod message;
 mod packet_cache;
+pub mod plain_rtp;
 mod random;
 pub mod relay;
 mod rtcp;

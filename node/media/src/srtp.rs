@@ -272,10 +272,21 @@ impl Opener {
 
     /// Decrypts the RTP packet that `header` was read from.
     pub(crate) fn open_rtp(&mut self, now: Instant, header: &Header<'_>, datagram: &[u8]) -> Opened {
-        let known = self.sources.find(header.ssrc);
         // RFC 3711 §3.3.1: the roll-over counter is 0 for the first packet of an SSRC.
+        self.open_rtp_after(0, now, header, datagram)
+    }
+
+    /// Like [`Self::open_rtp`], if a new SSRC has this roll-over counter.
+    pub(crate) fn open_rtp_after(
+        &mut self,
+        rollovers: u32,
+        now: Instant,
+        header: &Header<'_>,
+        datagram: &[u8],
+    ) -> Opened {
+        let known = self.sources.find(header.ssrc);
         let extended = known.and_then(|(_, window)| rtp::extend(window.highest(), header.sequence));
-        let index = extended.unwrap_or_else(|| header.sequence.into());
+        let index = extended.unwrap_or_else(|| u64::from(rollovers) << 16 | u64::from(header.sequence));
         let Some(payload) = self.rtp.open_rtp(header, index, datagram) else { return Opened::Foreign };
         let window = match known {
             Some((at, _)) => Some(self.sources.promote(at)),

@@ -77,6 +77,12 @@ impl SrtpKeys {
         (material.len() == 2 * (key + salt)).then(|| Self { profile, material: material.to_vec(), client })
     }
 
+    /// The same master key and salt in both directions, for a cipher that is used in only one.
+    pub(crate) fn pre_shared(key_and_salt: &[u8; 30]) -> Self {
+        let (key, salt) = key_and_salt.split_at(16);
+        Self { profile: Profile::AesCounter, material: [key, key, salt, salt].concat(), client: true }
+    }
+
     pub(crate) const fn profile(&self) -> Profile {
         self.profile
     }

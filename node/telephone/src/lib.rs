@@ -1,0 +1,1 @@
+//! Telephone dial-in as state machines.
