@@ -20,7 +20,7 @@ STATE = Path(__file__).resolve().parent.parent / "cluster/directory/src/state"
 # Lowest first. The features of a layer don't call each other, except those that `+` joins to a cycle.
 LAYERS = [
     "records",
-    "analytics audit branding certificates encryption quotas",
+    "analytics audit branding certificates encryption quotas telephone",
     "people quality reactions",
     "agenda calendar_feeds mail",
     "webhooks",

@@ -198,7 +198,7 @@ impl App {
         Self(Arc::new(Inner {
             archives: Arc::new(Archives::new(Arc::clone(&services.directory), Arc::clone(&services.storage))),
             downloads: Arc::new(PacedStorage::new(Arc::clone(&services.storage), settings.transfers.clone())),
-            codes: Arc::new(Codes::new(&settings.secret, Arc::clone(&services.directory))),
+            codes: Arc::new(Codes::new(&settings, Arc::clone(&services.directory))),
             signing_secrets: SigningSecrets::new(&settings.secret),
             settings,
             services,

@@ -42,7 +42,7 @@ mod user_rules;
 
 pub use audit::operator;
 pub use code::CodeKey;
-pub(crate) use code::MeetingCode;
+pub(crate) use code::{MeetingCode, TelephoneCode};
 pub(crate) use file_link::FileLink;
 pub use guest::is_by_guest;
 pub use invitation::{invite, invited_until};

@@ -1,7 +1,8 @@
 //! This node's index from short codes to meetings and personal rooms, and from the ids of shares to their meetings.
 //!
 //! The index follows the directory by comparing states, so it never opens an archive. It stores 20 bytes for each
-//! meeting: the first letters of the code, and the id, from which the whole code is computed again.
+//! meeting: the first letters of the code, and the id, from which the whole code is computed again. A telephone code takes
+//! 24 more, but only while its meeting is open to callers and has not ended.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,11 +11,12 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Meeting, MeetingId, TenantId, UserId};
+use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, TenantId, UserId};
 use plenary_directory::state::State;
 use uuid::{Uuid, Version};
 
-use crate::auth::{CodeKey, MeetingCode};
+use crate::auth::{CodeKey, MeetingCode, TelephoneCode};
+use crate::settings::Settings;
 
 /// What a code leads to.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,6 +31,8 @@ pub(crate) struct Codes {
     key: CodeKey,
     directory: Arc<dyn Directory>,
     index: Mutex<Index>,
+    /// Telephone codes need the record of each archive decoded once, which a cluster without numbers is spared.
+    has_telephone: bool,
 }
 
 #[derive(Default)]
@@ -38,6 +42,7 @@ struct Index {
     meetings: BTreeSet<([u8; 4], MeetingId)>,
     rooms: BTreeMap<MeetingCode, (TenantId, UserId)>,
     shares: BTreeMap<MeetingId, MeetingId>,
+    telephone: BTreeSet<(TelephoneCode, MeetingId)>,
 }
 
 impl fmt::Debug for Codes {
@@ -55,8 +60,9 @@ impl Deref for Codes {
 }
 
 impl Codes {
-    pub(crate) fn new(secret: &[u8], directory: Arc<dyn Directory>) -> Self {
-        Self { key: CodeKey::new(secret), directory, index: Mutex::default() }
+    pub(crate) fn new(settings: &Settings, directory: Arc<dyn Directory>) -> Self {
+        let has_telephone = !settings.telephone_numbers.is_empty();
+        Self { key: CodeKey::new(&settings.secret), directory, index: Mutex::default(), has_telephone }
     }
 
     /// Finds the target of a code in the local state, and returns that state. A code that two meetings of an older
@@ -66,6 +72,15 @@ impl Codes {
         let mut targets = self.targets(&index, code);
         let target = targets.next().filter(|_| targets.next().is_none())?;
         Some((target, Arc::clone(&index.state)))
+    }
+
+    /// Like [`Self::find`], for a telephone code. If two meetings share it by chance, a host has to replace one.
+    pub(crate) fn find_for_caller(&self, code: TelephoneCode) -> Option<(MeetingId, Arc<State>)> {
+        let index = self.current();
+        let [first, last] = [Uuid::nil(), Uuid::max()].map(|id| (code, MeetingId::from_uuid(id)));
+        let mut meetings = index.telephone.range(first..=last);
+        let (_, meeting) = meetings.next().filter(|_| meetings.next().is_none())?;
+        Some((*meeting, Arc::clone(&index.state)))
     }
 
     /// The meeting behind [the id of a share](CodeKey::of_share). Any other id is returned as it is.
@@ -111,11 +126,30 @@ impl Codes {
         meetings.chain(index.rooms.get(&code).cloned().map(|(tenant, user)| Target::Room(tenant, user)))
     }
 
+    fn follow_telephone_code(&self, index: &mut Index, old: &State, id: MeetingId) {
+        let replacements = |state: &State| {
+            let meeting = state.listed_meeting(id)?;
+            (meeting.telephone_enabled && meeting.status != MeetingStatus::Ended)
+                .then_some(meeting.replaced_telephone_codes)
+        };
+        let (before, after) = (replacements(old), replacements(&index.state));
+        if before != after {
+            let entry = |replacements| (self.for_callers_after(id, replacements), id);
+            if let Some(before) = before {
+                index.telephone.remove(&entry(before));
+            }
+            index.telephone.extend(after.map(entry));
+        }
+    }
+
     fn current(&self) -> MutexGuard<'_, Index> {
         let mut index = self.index.lock();
         let state = self.directory.read_local();
         let old = std::mem::replace(&mut index.state, Arc::clone(&state));
         for id in state.meetings_changed_since(&old) {
+            if self.has_telephone {
+                self.follow_telephone_code(&mut index, &old, id);
+            }
             match (old.has_meeting(id), state.has_meeting(id)) {
                 (false, true) => index.meetings.insert((self.of_meeting(id).prefix(), id)),
                 (true, false) => index.meetings.remove(&(self.of_meeting(id).prefix(), id)),

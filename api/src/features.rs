@@ -40,6 +40,7 @@ pub(crate) mod revocation;
 pub(crate) mod scheduling;
 pub mod streams;
 pub mod summaries;
+pub(crate) mod telephone;
 pub mod webhooks;
 pub(crate) mod webinars;
 pub mod whiteboards;
@@ -106,6 +107,7 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         tagged("Scheduling", scheduling::routes::endpoints()),
         tagged("Shared notes", notes::routes::endpoints()),
         tagged("Streams", streams::routes::endpoints()),
+        tagged("Telephone", telephone::routes::endpoints()),
         tagged("Webhooks", webhooks::routes::endpoints()),
         tagged("Webinars", webinars::routes::endpoints()),
         tagged("Whiteboards", whiteboards::routes::endpoints()),
@@ -149,6 +151,7 @@ impl From<FeatureRejection> for Problem {
             FeatureRejection::Recording(rejection) => rejection.into(),
             FeatureRejection::Registration(rejection) => rejection.into(),
             FeatureRejection::Stream(rejection) => rejection.into(),
+            FeatureRejection::Telephone(rejection) => rejection.into(),
             FeatureRejection::Webhook(rejection) => rejection.into(),
             FeatureRejection::Whiteboard(rejection) => rejection.into(),
         }

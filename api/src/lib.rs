@@ -38,3 +38,4 @@ pub use http::starting::{Reason, answer_https_while_starting, answer_while_start
 pub use server::Server;
 pub use transports::forward::ForwardedRequests;
 pub use transports::livekit::webhook::LiveKitEvent;
+pub use transports::telephone;

@@ -34,6 +34,7 @@ use crate::transports::livekit;
 use crate::transports::lti;
 use crate::transports::node_url::{self, SessionRoutes};
 use crate::transports::socket_io::SocketIo;
+use crate::transports::telephone::Callers;
 use crate::transports::websocket::upgrade;
 use crate::transports::whip;
 use crate::{features, routes};
@@ -122,6 +123,12 @@ impl Server {
     #[must_use]
     pub fn clients(&self) -> Clients {
         self.app.clients.clone()
+    }
+
+    /// The way into meetings for people who join by telephone.
+    #[must_use]
+    pub fn callers(&self) -> Callers {
+        Callers::new(self.app.clone(), self.rest.clone())
     }
 
     /// The queue in which joins wait while this node is busy.

@@ -20,6 +20,15 @@ use crate::ports::web::WebClient;
 use crate::transfers::Transfers;
 pub use webhooks::ReceiverRules;
 
+/// A number that people call to join a meeting.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TelephoneNumber {
+    /// As people read it, such as `+49 30 1234567`.
+    pub number: String,
+    /// Tells it from the other numbers, such as `Berlin`. May be empty.
+    pub label: String,
+}
+
 /// Settings of the HTTP server and of signalling.
 #[derive(Clone)]
 pub struct Settings {
@@ -108,6 +117,8 @@ pub struct Settings {
     pub platform_client: Option<Arc<dyn WebClient>>,
     /// Converts office documents for slides.
     pub converter: Option<Arc<dyn Converter>>,
+    /// The numbers that people call to join a meeting. Without one, no telephone code is shown or accepted.
+    pub telephone_numbers: Vec<TelephoneNumber>,
     /// The keys that encrypt personal data in the audit trail. They must be the same on all nodes of the cluster.
     pub keyring: Arc<Keyring>,
 }
@@ -159,6 +170,7 @@ impl Settings {
             receivers: ReceiverRules::default(),
             platform_client: None,
             converter: None,
+            telephone_numbers: Vec::new(),
             keyring,
         }
     }

@@ -6,5 +6,6 @@ pub(crate) mod livekit;
 pub(crate) mod lti;
 pub(crate) mod node_url;
 pub(crate) mod socket_io;
+pub mod telephone;
 pub(crate) mod websocket;
 pub(crate) mod whip;

@@ -34,6 +34,14 @@ pub struct Scheduling<'a> {
     pub written_at: Timestamp,
 }
 
+/// How people join a meeting.
+#[derive(Debug, Clone)]
+pub struct Joining {
+    pub link: String,
+    /// A paragraph with the numbers and the code, if people can call.
+    pub telephone: Option<String>,
+}
+
 /// The method of an iTIP message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
@@ -54,17 +62,17 @@ impl Method {
 }
 
 /// The meeting as an iCalendar file. `None` if it has no start time.
-pub fn calendar(meeting: &Meeting, link: Option<&str>, scheduling: Option<Scheduling<'_>>) -> Option<String> {
+pub fn calendar(meeting: &Meeting, joining: &Joining, scheduling: Option<Scheduling<'_>>) -> Option<String> {
     let zones = time_zones([meeting]);
-    let events = events(meeting, link, scheduling, &zones)?;
+    let events = events(meeting, joining, scheduling, &zones)?;
     Some(file(scheduling.map(|one| Property::new("METHOD", one.method.as_str())), events, &zones))
 }
 
 /// Meetings with their links, as one iCalendar file to subscribe to. Meetings without a start time are left out.
 #[must_use]
-pub fn feed(name: &str, meetings: &[(Meeting, String)]) -> String {
+pub fn feed(name: &str, meetings: &[(Meeting, Joining)]) -> String {
     let zones = time_zones(meetings.iter().map(|(meeting, _)| meeting));
-    let events = meetings.iter().filter_map(|(meeting, link)| events(meeting, Some(link), None, &zones)).flatten();
+    let events = meetings.iter().filter_map(|(meeting, joining)| events(meeting, joining, None, &zones)).flatten();
     // RFC 7986 §5.1 and §5.7, followed by the older properties that Apple's and Microsoft's calendars read.
     let properties = [
         Property::new("NAME", name),
@@ -77,9 +85,9 @@ pub fn feed(name: &str, meetings: &[(Meeting, String)]) -> String {
 
 /// About how many bytes a meeting adds to a feed. Finding out takes as long as writing them.
 #[must_use]
-pub fn size_in_feed(meeting: &Meeting, link: &str) -> usize {
+pub fn size_in_feed(meeting: &Meeting, joining: &Joining) -> usize {
     let zones = TimeZones::new();
-    events(meeting, Some(link), None, &zones).map_or(0, |events| file(None, events, &zones).len())
+    events(meeting, joining, None, &zones).map_or(0, |events| file(None, events, &zones).len())
 }
 
 /// `VTIMEZONE` components, by the name of their zone.
@@ -101,7 +109,7 @@ fn time_zones<'m>(meetings: impl IntoIterator<Item = &'m Meeting>) -> TimeZones 
 /// The event of a meeting, followed by one for each rescheduled occurrence. `None` if it has no start time.
 fn events(
     meeting: &Meeting,
-    link: Option<&str>,
+    joining: &Joining,
     scheduling: Option<Scheduling<'_>>,
     zones: &TimeZones,
 ) -> Option<Vec<Event>> {
@@ -110,7 +118,7 @@ fn events(
     let start = meeting.recurrence.as_ref().and_then(|recurrence| first(recurrence, given)).unwrap_or(given);
     let times = Times::of(meeting, given, zones);
     let event = |description_bytes| {
-        let mut event = event(meeting, link, description_bytes);
+        let mut event = event(meeting, joining, description_bytes);
         if let Some(scheduling) = scheduling {
             scheduling.add_to(&mut event);
         }
@@ -150,7 +158,7 @@ fn file(
 }
 
 /// The properties that all occurrences share, with at most `description_bytes` of the meeting's description.
-fn event(meeting: &Meeting, link: Option<&str>, description_bytes: usize) -> Event {
+fn event(meeting: &Meeting, Joining { link, telephone }: &Joining, description_bytes: usize) -> Event {
     let mut event = Event::new();
     event
         .uid(&format!("{}@plenary", meeting.id))
@@ -162,30 +170,25 @@ fn event(meeting: &Meeting, link: Option<&str>, description_bytes: usize) -> Eve
     if description.len() > description_bytes {
         description.replace_range(description.floor_char_boundary(description_bytes).., "…");
     }
-    if let Some(link) = link {
-        event.url(link);
-        // Google Calendar and Outlook don't show the `URL` property, so add the link to the description.
-        if !description.contains(link) {
-            let gap = if description.is_empty() { "" } else { "\n\n" };
-            description.push_str(&format!("{gap}Join: {link}"));
-        }
-        if meeting.e2ee {
-            description.push_str(
-                "\n\nThis meeting is end-to-end encrypted. You also need the full link or the passphrase, which the \
+    event.url(link);
+    // Google Calendar and Outlook don't show the `URL` property, so add the link to the description.
+    if !description.contains(link) {
+        let gap = if description.is_empty() { "" } else { "\n\n" };
+        description.push_str(&format!("{gap}Join: {link}"));
+    }
+    if meeting.e2ee {
+        description.push_str(
+            "\n\nThis meeting is end-to-end encrypted. You also need the full link or the passphrase, which the \
                  host sends separately.",
-            );
-        }
-        if location.trim().is_empty() {
-            link.clone_into(&mut location);
-        }
+        );
     }
-    if !description.is_empty() {
-        event.description(&description);
+    if let Some(telephone) = telephone {
+        description.push_str(&format!("\n\n{}", text(telephone)));
     }
-    if !location.is_empty() {
-        event.location(&location);
+    if location.trim().is_empty() {
+        link.clone_into(&mut location);
     }
-    event.done()
+    event.description(&description).location(&location).done()
 }
 
 /// Formats the times of a meeting. A recurring meeting uses local times in its time zone.

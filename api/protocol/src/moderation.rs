@@ -54,6 +54,9 @@ pub struct WaitingPerson {
     /// The person is a guest.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unverified: bool,
+    /// The person has joined by telephone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub telephone: bool,
 }
 
 /// A permission that hosts can withhold from attendees.

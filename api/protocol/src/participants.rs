@@ -43,6 +43,9 @@ pub struct Member {
     /// `guest`, this includes users with a guest token, and excludes the WHIP and WHEP clients of other users.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unverified: bool,
+    /// The participant has joined by telephone. They have only audio, and `name` is a masked number until a host changes it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub telephone: bool,
     /// A host has allowed this participant to unmute, even though `settings` forbids attendees to do so.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_unmute: bool,

@@ -60,6 +60,7 @@ fn ada() -> Member {
         acting_host: false,
         guest: false,
         unverified: false,
+        telephone: false,
         may_unmute: false,
         may_use_camera: false,
         stage: None,
@@ -341,7 +342,8 @@ fn pushes() {
     );
     push(Push::Audience { size: 2_000 }, &json!({"v": 1, "seq": 3, "type": "audience", "size": 2000}));
     push(Push::Waiting(WaitingFor::Host.into()), &json!({"v": 1, "seq": 3, "type": "waiting", "for": "host"}));
-    let people = || vec![WaitingPerson { id: text("participant_2"), name: text("Bob"), unverified: false }];
+    let people =
+        || vec![WaitingPerson { id: text("participant_2"), name: text("Bob"), unverified: false, telephone: false }];
     push(
         Push::WaitingRoom { people: people(), more: 0, message: None },
         &json!({"v": 1, "seq": 3, "type": "waiting_room", "people": [{"id": "participant_2", "name": "Bob"}]}),

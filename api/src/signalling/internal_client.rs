@@ -47,6 +47,11 @@ impl InternalClient {
         Self::open(app, address, None, None, None)
     }
 
+    /// Opens a connection that can call the REST API, for a client that has no address and can't move.
+    pub(crate) fn connect_with_rest(app: &App, rest: InProcess) -> Self {
+        Self::open(app, ClientAddress::default(), None, Some(rest), None)
+    }
+
     /// Opens a connection with all capabilities of `/ws`. Returns the sender for requests and the receiver for frames.
     pub(crate) fn connect_fully(
         app: &App,
@@ -88,8 +93,12 @@ impl InternalClient {
     /// Sends a request. If the connection has ended, the next read says so.
     pub(crate) async fn send(&mut self, request: Request) {
         self.last_id += 1;
-        let frame = RequestFrame { v: VERSION, id: self.last_id, request };
-        let text = serde_json::to_string(&frame).expect("frames are plain data");
+        self.send_frame(&RequestFrame { v: VERSION, id: self.last_id, request }).await;
+    }
+
+    /// Like [`Self::send`], for a caller that numbers its requests itself.
+    pub(crate) async fn send_frame(&mut self, frame: &RequestFrame) {
+        let text = serde_json::to_string(frame).expect("frames are plain data");
         let _ = self.requests.send(Ok(Message::Text(text.into()))).await;
     }
 

@@ -136,6 +136,7 @@ fn changed(revision: u64, who: u128, session: Option<u128>) -> SharedEvent {
         is_acting_host: false,
         continues: None,
         is_guest: false,
+        is_telephone: false,
         may_unmute: false,
         may_use_camera: false,
         stage: None,

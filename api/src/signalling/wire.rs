@@ -119,6 +119,7 @@ pub(super) fn lists_of(state: &State, meeting: MeetingId, me: ParticipantId, is_
             id: one.id.to_string(),
             name: one.name.clone(),
             unverified: one.is_unverified(),
+            telephone: one.device.is_telephone,
         };
         let people: Vec<WaitingPerson> = state.waiting(meeting).take(MAX_LISTED_PEOPLE).map(person).collect();
         let more = u32::try_from(state.waiting(meeting).skip(MAX_LISTED_PEOPLE).count()).unwrap_or(u32::MAX);

@@ -30,6 +30,7 @@ impl Lesson {
             sender: "plenary@example.org",
             tokens: &world.tokens,
             codes: &codes,
+            telephone_numbers: &[],
         };
         let state = world.directory.read_local();
         let own = state.mails(&tenant).filter(|mail| mail.address.eq_ignore_ascii_case(address));

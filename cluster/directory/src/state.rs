@@ -165,6 +165,8 @@ pub use features::streams::records::{
     Destination, EncoderStatus, NewStream, Stream, StreamId, StreamIdKind, StreamTarget, TargetFailure, TargetStatus,
 };
 pub use features::streams::rejection::StreamRejection;
+pub use features::telephone::rejection::TelephoneRejection;
+pub use features::telephone::{CALLS_MAX, CallCommand, CallId, CallIdKind, SEALED_CALL_BYTES_MAX, TelephoneCall};
 pub use features::webhooks::rejection::WebhookRejection;
 pub use features::webhooks::{
     AttemptResult, Delivery, DeliveryAttempt, DeliveryStatus, DisabledBy, EventContent, RESPONSE_TEXT_MAX,
@@ -449,6 +451,9 @@ macro_rules! for_each_table {
             155 since 6: notes: Table<(MeetingId, NotesId), Arc<Notes>> => deleted_by(delete_notes),
             /// See [`State::edits_of`].
             156 since 6: notes_edits: Table<(NotesId, u32), Arc<[StoredEdit]>> => deleted_with(notes),
+            251 since 6: telephone_calls: Table<CallId, Arc<TelephoneCall>> => kept,
+            /// The rows of `telephone_calls`, oldest first.
+            252 since 6: telephone_call_starts: Table<(Timestamp, CallId), ()> => kept,
         }
     };
 }

@@ -368,6 +368,10 @@ pub struct Meeting {
     pub breakout_permissions: BreakoutPermissions,
     /// Whether the latest occurrence has had only hosts or a backstage, and was neither recorded nor streamed.
     pub is_preparation: bool,
+    /// Whether people may join by telephone.
+    pub telephone_enabled: bool,
+    /// How often hosts have replaced the telephone code. Nodes derive the code from it.
+    pub replaced_telephone_codes: u32,
 }
 
 impl Meeting {

@@ -99,6 +99,8 @@ pub struct Device {
     pub has_guest_user: bool,
     /// Whether the name is [typed](crate::NameSource::Typed).
     pub has_typed_name: bool,
+    /// Whether the participant is a caller. No request can set this, unlike `platform`.
+    pub is_telephone: bool,
 }
 
 impl Device {

@@ -46,10 +46,30 @@ pub enum Right {
     EraseSelf,
     /// Change the name of one's own account.
     RenameSelf,
+    /// Let people join a meeting by telephone.
+    AdmitCallers,
 }
 
 impl Right {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
+        Self::Host,
+        Self::CreateMeetings,
+        Self::PersonalRoom,
+        Self::InviteOutsiders,
+        Self::AdmitGuests,
+        Self::Record,
+        Self::SharePublicly,
+        Self::Encrypt,
+        Self::Stream,
+        Self::SearchUsers,
+        Self::EraseSelf,
+        Self::RenameSelf,
+        Self::AdmitCallers,
+    ];
+
+    /// The rights that the server writes into a policy's lists. Newer ones appear only where they are denied, so that
+    /// a cluster of version 5 can store every other policy.
+    pub const LISTED: [Self; 12] = [
         Self::Host,
         Self::CreateMeetings,
         Self::PersonalRoom,
@@ -97,6 +117,7 @@ impl Right {
             Self::SearchUsers => "search_users",
             Self::EraseSelf => "erase_self",
             Self::RenameSelf => "rename_self",
+            Self::AdmitCallers => "admit_callers",
         }
     }
 }
@@ -214,11 +235,22 @@ impl Policy {
         is_listed.then(|| Right::ALL.into_iter().filter(|right| self.allows(Some(role), *right)).count())
     }
 
-    /// The same rules, with all rights in the lists and no denials.
+    /// The same rules, with all [listed](Right::LISTED) rights in the lists. It has denials only if it needs them.
     #[must_use]
     pub fn explicit(&self) -> Self {
+        let is_for_all = |right: Right| {
+            self.allows_others(right)
+                && self.allows_guests(right)
+                && self.roles.iter().all(|one| self.grants(&one.rights, Some(&one.denied_rights), right))
+        };
+        let mut unlisted = Right::ALL.into_iter().filter(|right| !Right::LISTED.contains(right));
+        if unlisted.all(is_for_all) { self.with_lists() } else { self.with_denials() }
+    }
+
+    /// What the lists alone can say of these rules.
+    fn with_lists(&self) -> Self {
         let select =
-            |is_granted: &dyn Fn(Right) -> bool| Right::ALL.into_iter().filter(|one| is_granted(*one)).collect();
+            |is_granted: &dyn Fn(Right) -> bool| Right::LISTED.into_iter().filter(|one| is_granted(*one)).collect();
         let role = |one: &RoleRights| RoleRights {
             role: one.role.clone(),
             rights: select(&|right| self.grants(&one.rights, Some(&one.denied_rights), right)),
@@ -237,16 +269,21 @@ impl Policy {
     /// The same rules, with all rights in the lists and each denial by name. Programs of every release can edit this.
     #[must_use]
     pub fn with_denials(&self) -> Self {
-        let missing = |listed: &BTreeSet<Right>| {
-            Right::ALL.into_iter().filter(|right| !Right::OPT_IN.contains(right) && !listed.contains(right)).collect()
+        let missing = |is_granted: &dyn Fn(Right) -> bool| {
+            Right::ALL.into_iter().filter(|right| !Right::OPT_IN.contains(right) && !is_granted(*right)).collect()
         };
-        let mut policy = self.explicit();
-        policy.roles.iter_mut().for_each(|role| role.denied_rights = missing(&role.rights));
-        let denied = DeniedRights { other_roles: missing(&policy.other_roles), guests: missing(&policy.guests) };
+        let mut policy = self.with_lists();
+        for (role, own) in policy.roles.iter_mut().zip(&self.roles) {
+            role.denied_rights = missing(&|right| self.grants(&own.rights, Some(&own.denied_rights), right));
+        }
+        let denied = DeniedRights {
+            other_roles: missing(&|right| self.allows_others(right)),
+            guests: missing(&|right| self.allows_guests(right)),
+        };
         Self { denied_rights: Some(denied), ..policy }
     }
 
-    /// The same rules, in the format of cluster version 4 if that can express them, and else in that of version 5.
+    /// The same rules, in the format of the lowest cluster version that can express them.
     #[must_use]
     pub fn compact(&self) -> Self {
         let mut policy = self.explicit();
@@ -270,9 +307,11 @@ impl Policy {
     #[must_use]
     pub fn for_role(&self, role: Option<&str>) -> OwnPolicy {
         let guests_allowed = self.meeting_defaults.guests_allowed && self.allows(role, Right::AdmitGuests);
+        let telephone_enabled = self.meeting_defaults.telephone_enabled
+            && [Right::AdmitGuests, Right::AdmitCallers].into_iter().all(|right| self.allows(role, right));
         OwnPolicy {
             rights: Right::ALL.into_iter().filter(|right| self.allows(role, *right)).collect(),
-            meeting_defaults: MeetingDefaults { guests_allowed, ..self.meeting_defaults },
+            meeting_defaults: MeetingDefaults { guests_allowed, telephone_enabled, ..self.meeting_defaults },
             locked: MeetingDefaults::default().looser_than(self.limits()).collect(),
             engagement_scores: self.engagement_scores,
             idle_minutes: self.idle_minutes,
@@ -325,7 +364,12 @@ mod tests {
 
     #[test]
     fn every_form_of_a_policy_has_the_same_rules() {
-        for policy in [Preset::Open, Preset::School, Preset::Confidential].map(Preset::policy) {
+        let [mut open, mut school] = [Preset::Open, Preset::School].map(|one| one.policy().with_denials());
+        open.denied_rights.iter_mut().for_each(|denied| denied.guests = [Right::AdmitCallers].into());
+        school.roles.iter_mut().for_each(|role| role.denied_rights.extend([Right::AdmitCallers]));
+        assert_eq!([&open, &school].map(Preset::of), [None; 2]);
+        let presets = [Preset::Open, Preset::School, Preset::Confidential].map(Preset::policy);
+        for policy in presets.into_iter().chain([open, school]) {
             for form in [policy.explicit(), policy.with_denials(), policy.compact()] {
                 for role in [None, Some("student"), Some("teacher"), Some("janitor"), Some(GUEST_ROLE)] {
                     assert_eq!(form.for_role(role), policy.for_role(role), "{role:?} in {form:?}");

@@ -196,6 +196,7 @@ pub(crate) fn member(id: &str) -> Member {
         acting_host: false,
         guest: false,
         unverified: false,
+        telephone: false,
         may_unmute: false,
         may_use_camera: false,
         stage: None,

@@ -24,6 +24,7 @@ use lettre::message::Mailbox;
 use plenary_api::auth::{CodeKey, Tokens};
 use plenary_api::features::jobs::Fault;
 use plenary_api::features::mail::Writer;
+use plenary_api::telephone::TelephoneNumber;
 use plenary_calendar::occurrences::next_start;
 use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
@@ -78,6 +79,8 @@ pub(crate) struct Mailer {
     /// Creates the tokens in the links for people without an account.
     tokens: Tokens,
     codes: CodeKey,
+    /// The numbers that invitations name.
+    telephone_numbers: Vec<TelephoneNumber>,
     /// The URL of the web client.
     address: String,
     /// How long before a meeting its reminders are sent.
@@ -158,6 +161,7 @@ impl Mailer {
             delivery: Delivery::new(server),
             pause: None,
             follows: false,
+            telephone_numbers: Vec::new(),
             sender: sender(&config.mail).map_err(|problem| anyhow::anyhow!("`mail.from` {problem}"))?,
             tokens,
             codes,
@@ -296,6 +300,7 @@ impl Mailer {
             sender: self.sender.email.as_ref(),
             tokens: &self.tokens,
             codes: &self.codes,
+            telephone_numbers: &self.telephone_numbers,
         };
         let letter = writer.letter_to_send(state, mail);
         let letter = letter.ok_or_else(|| "its meeting, webhook or account has been deleted".to_owned());

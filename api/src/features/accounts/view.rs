@@ -180,6 +180,9 @@ pub(crate) struct CurrentUser {
     pub(crate) has_password: bool,
     /// Whether the cluster has a mail server, so that invitations are sent.
     pub(crate) sends_mail: bool,
+    /// Present, and `true`, if the cluster has a telephone number, so that meetings can have `telephone_enabled`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) has_telephone: bool,
     /// The version of the cluster's data. Features that need a later one are refused with `NOT_SUPPORTED_YET`.
     pub(crate) cluster_version: u8,
     /// Present if the tenant has a policy.

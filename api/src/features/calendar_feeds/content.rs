@@ -3,15 +3,17 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use plenary_calendar::ical::{feed, size_in_feed};
+use plenary_calendar::ical::{Joining, feed, size_in_feed};
 use plenary_calendar::occurrences::next_start;
 use plenary_directory::model::{TenantId, Timestamp, UserId};
 use plenary_directory::state::State;
 
+use crate::app::App;
 use crate::auth::User;
 use crate::features::agenda::budget::visit_meetings;
 use crate::features::agenda::listing::awaits_admission;
 use crate::features::mail::content::link;
+use crate::features::telephone::view::DialIn;
 use crate::http::problem::Problem;
 
 /// How long a meeting stays in the feed after its last occurrence has started, in milliseconds: 90 days.
@@ -27,7 +29,7 @@ pub(super) fn owner(state: &State, tenant: &TenantId, id: &UserId) -> User {
 }
 
 /// The iCalendar file with a user's meetings. `site` is the URL of the web client.
-pub(super) fn calendar(state: &State, user: &User, site: &str, now: Timestamp) -> Result<String, Problem> {
+pub(super) fn calendar(app: &App, state: &State, user: &User, site: &str, now: Timestamp) -> Result<String, Problem> {
     let since = Timestamp::from_millis(now.millis() - PAST_MS);
     let (mut found, mut counts) = (Vec::new(), BTreeMap::new());
     visit_meetings(state, user, |meeting| {
@@ -36,14 +38,15 @@ pub(super) fn calendar(state: &State, user: &User, site: &str, now: Timestamp) -
             return 0;
         }
         *count += 1;
-        let link = link(site, meeting.id);
-        let bytes = size_in_feed(&meeting, &link);
-        found.push((*count, meeting, link));
+        let telephone = DialIn::of(app, state, &meeting).map(|dial_in| dial_in.for_calendar());
+        let joining = Joining { link: link(site, meeting.id), telephone };
+        let bytes = size_in_feed(&meeting, &joining);
+        found.push((*count, meeting, joining));
         bytes
     })?;
     found.sort_by_key(|(rank, ..)| *rank);
     found.truncate(MAX_MEETINGS);
     found.sort_by_key(|(_, meeting, _)| Reverse(meeting.id));
-    let meetings: Vec<_> = found.into_iter().map(|(_, meeting, link)| (meeting.into_owned(), link)).collect();
+    let meetings: Vec<_> = found.into_iter().map(|(_, meeting, joining)| (meeting.into_owned(), joining)).collect();
     Ok(feed("Meetings", &meetings))
 }

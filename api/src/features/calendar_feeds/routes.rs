@@ -97,7 +97,7 @@ async fn read(app: App, address: ClientAddress, query: Parameters, site: Site) -
     // The limit is per feed, because a calendar service fetches the feeds of many users from one address.
     app.quotas.requests.take(now, &format!("calendar {tenant} {id}")).transpose().map_err(Problem::rate_limited)?;
     let (user, site) = (content::owner(&state, tenant, id), site.link(&app, ""));
-    let calendar = evaluate_for(user, move |user| content::calendar(&state, user, &site, now)).await?;
+    let calendar = evaluate_for(user, move |user| content::calendar(&app, &state, user, &site, now)).await?;
     Ok(FileResponse::new(([(CONTENT_TYPE, format!("{MEDIA_TYPE}; charset=utf-8"))], calendar).into_response()))
 }
 

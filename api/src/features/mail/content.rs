@@ -1,7 +1,7 @@
 //! The content of emails. It is rendered from the current state of the meeting or webhook whenever an email is sent or
 //! displayed.
 
-use plenary_calendar::ical::{Method, Scheduling, calendar};
+use plenary_calendar::ical::{Joining, Method, Scheduling, calendar};
 use plenary_calendar::occurrences::next_start;
 use plenary_calendar::zone::Zone;
 use plenary_directory::model::{Mail, MailKind, Meeting, MeetingId, RESET_MAIL_LIFETIME, TenantId, Timestamp, UserId};
@@ -14,6 +14,8 @@ use super::recurrence::describe;
 use crate::auth::User;
 use crate::auth::confirmation_link::ConfirmationLink;
 use crate::auth::{CodeKey, MeetingCode, ResetLink, Tokens};
+use crate::features::telephone::view::DialIn;
+use crate::settings::TelephoneNumber;
 
 /// The content of an email.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,6 +49,7 @@ pub struct Writer<'a> {
     /// Issues the tokens for personal links.
     pub tokens: &'a Tokens,
     pub codes: &'a CodeKey,
+    pub telephone_numbers: &'a [TelephoneNumber],
 }
 
 impl Writer<'_> {
@@ -174,6 +177,7 @@ struct AboutMeeting<'a> {
     /// Whether the link contains a token that identifies the recipient.
     is_personal: bool,
     code: MeetingCode,
+    dial_in: Option<DialIn>,
 }
 
 impl<'a> AboutMeeting<'a> {
@@ -185,7 +189,8 @@ impl<'a> AboutMeeting<'a> {
         meeting: &'a Meeting,
     ) -> Self {
         let (link, is_personal) = writer.link(state, mail, meeting);
-        Self { language, state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id) }
+        let dial_in = DialIn::new(writer.telephone_numbers, writer.codes, state, meeting);
+        Self { language, state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id), dial_in }
     }
 
     fn letter(&self, writer: &Writer<'_>, page: Page, host: Option<&UserId>, method: Option<Method>) -> RenderedEmail {
@@ -195,7 +200,9 @@ impl<'a> AboutMeeting<'a> {
         let calendar = method.and_then(|method| {
             let organizer = creator.unwrap_or(writer.sender);
             let scheduling = Scheduling { method, organizer, attendee: &mail.address, written_at: mail.written_at };
-            calendar(meeting, Some(&self.link), Some(scheduling)).map(|text| (method, text))
+            let telephone = self.dial_in.as_ref().filter(|_| method == Method::Request).map(DialIn::for_calendar);
+            calendar(meeting, &Joining { link: self.link.clone(), telephone }, Some(scheduling))
+                .map(|text| (method, text))
         });
         RenderedEmail {
             reply_to: host.map_or(creator, address_of).map(str::to_owned),
@@ -222,24 +229,31 @@ impl<'a> AboutMeeting<'a> {
             self.page(&texts.invitation_subject).line(opening)
         };
         let page = page.title().lines(self.next());
-        self.with_link(page.lines(self.recurrence()).quote(message))
+        let page = self
+            .with_link(page.lines(self.recurrence()).quote(message))
             // The code does not replace a personal link, which is the recipient's only credential.
             .lines((!self.is_personal).then(|| fill_plain(&texts.code, &[("code", &self.code.to_string())])))
             .lines(is_guarded.then_some(&texts.needs_password))
-            .lines(self.warning())
+            .lines(self.warning());
+        self.with_dial_in(page)
     }
 
     fn reminder(&self, start: Timestamp) -> Page {
         let texts = &self.language.texts;
         let page = self.page(&texts.reminder_subject).line(&texts.reminder).title();
-        self.with_link(page.line(when(self.language, self.meeting, start))).lines(self.warning())
+        self.with_dial_in(self.with_link(page.line(when(self.language, self.meeting, start))).lines(self.warning()))
     }
 
     fn change(&self, before: &Meeting) -> Page {
         let texts = &self.language.texts;
         let page = self.page(&texts.change_subject).line(&texts.change).title().lines(self.next());
         let changes = changes(self.language, before, self.meeting, self.mail.written_at);
-        self.with_link(page.lines(self.recurrence()).lines(changes)).lines(self.warning())
+        // The stored copy has all that decides about callers.
+        let code = |one: &Meeting| self.state.check_callers(one).is_ok().then_some(one.replaced_telephone_codes);
+        let telephone = (code(before) != code(self.meeting)).then_some(&texts.telephone_changed);
+        self.with_dial_in(
+            self.with_link(page.lines(self.recurrence()).lines(changes).lines(telephone)).lines(self.warning()),
+        )
     }
 
     fn cancellation(&self) -> Page {
@@ -251,6 +265,14 @@ impl<'a> AboutMeeting<'a> {
     fn with_link(&self, page: Page) -> Page {
         let texts = &self.language.texts;
         page.link(&texts.join, &self.link).lines(self.meeting.e2ee.then_some(&texts.encrypted))
+    }
+
+    fn with_dial_in(&self, page: Page) -> Page {
+        let (language, Some(DialIn { code, numbers })) = (self.language, &self.dial_in) else { return page };
+        let page = page.line(language.fill(&language.texts.telephone, &[("code", &code.grouped())]));
+        // Filling isolates a number, whose groups a right-to-left email would otherwise reverse.
+        let shown = |number: &str| language.fill("{number}", &[("number", number)]);
+        numbers.iter().fold(page, |page, one| page.link(&shown(&one.with_label()), &one.url))
     }
 
     /// The time of the next occurrence, as text.

@@ -15,7 +15,7 @@ enum Part {
     Line(String),
     Title,
     Quote(String),
-    Link { words: &'static str, address: String },
+    Link { words: String, address: String },
 }
 
 impl Page {
@@ -44,8 +44,8 @@ impl Page {
         if said.is_empty() { self } else { self.with(Part::Quote(said.to_owned())) }
     }
 
-    pub(super) fn link(self, words: &'static str, address: &str) -> Self {
-        self.with(Part::Link { words, address: address.to_owned() })
+    pub(super) fn link(self, words: &str, address: &str) -> Self {
+        self.with(Part::Link { words: words.to_owned(), address: address.to_owned() })
     }
 
     /// Ends the message with the name of the organisation, if it has one.

@@ -31,6 +31,8 @@ pub(super) struct Texts {
     pub(super) repeats_count: String,
     pub(super) join: String,
     pub(super) code: String,
+    pub(super) telephone: String,
+    pub(super) telephone_changed: String,
     pub(super) needs_password: String,
     pub(super) personal_link: String,
     pub(super) encrypted: String,

@@ -125,9 +125,10 @@ impl OutboxEntry {
         {
             (email.next_attempt_at, email.error) = (Some(pause.until), Some(pause.fault.clone()));
         }
-        let sender = &app.settings.sender;
-        let mail =
-            Writer { address, sender, tokens: &app.tokens, codes: &app.codes }.letter(state, mail).map(|letter| {
+        let (sender, telephone_numbers) = (&app.settings.sender, &app.settings.telephone_numbers);
+        let mail = Writer { address, sender, tokens: &app.tokens, codes: &app.codes, telephone_numbers }
+            .letter(state, mail)
+            .map(|letter| {
                 let RenderedEmail { to, reply_to, subject, text, html, calendar } = letter;
                 let calendar = calendar.map(|(_, text)| text);
                 EmailContent { from: sender.clone(), to, reply_to, subject, text, html, calendar }

@@ -2,11 +2,12 @@
 
 use axum::http::header::CONTENT_TYPE;
 use axum::response::IntoResponse;
-use plenary_calendar::ical::{MEDIA_TYPE, calendar};
+use plenary_calendar::ical::{Joining, MEDIA_TYPE, calendar};
 
 use crate::app::App;
 use crate::auth::Action;
 use crate::features::mail::content;
+use crate::features::telephone::view::DialIn;
 use crate::http::access::{Member, check_read};
 use crate::http::caller::MeetingPath;
 use crate::http::origin::Site;
@@ -25,8 +26,9 @@ pub(crate) async fn read(
 ) -> Result<FileResponse, Problem> {
     let state = check_read(&app, consistency, id, &user, Action::ViewMeeting).await?;
     let meeting = state.meeting(id).cloned().ok_or_else(Problem::meeting_not_found)?;
-    let link = content::link(&site.link(&app, ""), id);
-    let calendar = evaluate_recurrence(move || calendar(&meeting, Some(&link), None)).await?.ok_or_else(|| {
+    let telephone = DialIn::of(&app, &state, &meeting).map(|dial_in| dial_in.for_calendar());
+    let joining = Joining { link: content::link(&site.link(&app, ""), id), telephone };
+    let calendar = evaluate_recurrence(move || calendar(&meeting, &joining, None)).await?.ok_or_else(|| {
         let message = "this meeting has no start time: set `meeting_start_time` first";
         Problem::of_field(Code::NotFound, "meeting_start_time", "required", message)
     })?;

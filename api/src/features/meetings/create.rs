@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use plenary_directory::model::{
-    Features, MeetingDefaults, MeetingId, MeetingType, Permission, RegistrationMode, Role, RoomId,
+    Features, MeetingDefaults, MeetingId, MeetingType, Permission, RegistrationMode, Role, RoomId, UserKind,
 };
 use plenary_directory::state::{Command, ENCRYPTED_PARTICIPANTS_MAX, NewMeeting};
 use uuid::Uuid;
@@ -16,6 +16,8 @@ use crate::auth::User;
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::features::scheduling::co_hosts;
+use crate::features::telephone::check_enabling;
+use crate::features::telephone::view::DialIn;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
 use crate::http::fields::Fields;
@@ -47,8 +49,12 @@ pub(crate) async fn create(
     draft.breakout_permissions.take_if(|_| app.directory().read_local().cluster_version() < 6);
     people::remember(&app, &user).await;
     let (named, presenters) = (draft.co_hosts.take().unwrap_or_default(), draft.presenters.take().unwrap_or_default());
+    let asks_for_telephone = draft.telephone_enabled == Some(true);
     let new = new_meeting(MeetingId::from_uuid(app.codes.unused_id()), &user, name, draft, password_hash, usual);
     check_registration(&app, new.webinar.registration, new.guests_allowed, new.password_hash.is_some())?;
+    if asks_for_telephone {
+        check_enabling(&app, new.e2ee, new.guests_allowed || new.creator.kind() == UserKind::Integration)?;
+    }
     let (id, kind) = (new.id, type_name(new.meeting_type));
     let before = app.directory().read_local();
     // Co-hosts are appointed afterwards, and their rejection must not leave a meeting behind.
@@ -64,6 +70,7 @@ pub(crate) async fn create(
     let meeting = state.listed_meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let message = format!("{kind} meeting created successfully");
     let mut view = MeetingView::new(&meeting).with_code(&app.codes);
+    view.telephone = DialIn::of(&app, &state, &meeting);
     view.join_url = Some(site.link(&app, &format!("/m/{id}")));
     Ok(Created(ApiResponse::new(revision, view).with_message(message)))
 }
@@ -142,6 +149,7 @@ fn new_meeting(
         recurrence,
         webinar: draft.webinar.unwrap_or_default(),
         breakout_permissions: draft.breakout_permissions.unwrap_or_default(),
+        telephone_enabled: draft.telephone_enabled.unwrap_or(usual.telephone_enabled && !e2ee),
         ..defaults
     }
     .measured()

@@ -89,6 +89,7 @@ pub(crate) struct Draft {
     pub(crate) recording_access: Option<RecordingAccess>,
     pub(crate) webinar: Option<WebinarSettings>,
     pub(crate) breakout_permissions: Option<BreakoutPermissions>,
+    pub(crate) telephone_enabled: Option<bool>,
     /// The new recurrence rule; `Some(None)` removes it.
     pub(crate) recurrence: Option<Option<Recurrence>>,
 }
@@ -140,6 +141,11 @@ impl Draft {
         fields.about("waiting_room_enabled", "People who are not invited wait until a host admits them.");
         fields.about("require_host_approval", "Everyone except hosts and co-hosts waits to be admitted.");
         fields.about("guests_allowed", "People without an account can join with the link.");
+        fields.about(
+            "telephone_enabled",
+            "People can join by telephone, as guests. Needs `guests_allowed`, a server with a telephone number, and no \
+             `e2ee`. If the meeting has a password, they wait until a host admits them.",
+        );
         fields.about("locked", "Only hosts, co-hosts and returning participants can join.");
         fields.about(
             "e2ee",
@@ -191,6 +197,7 @@ impl Draft {
             waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean),
             require_host_approval: fields.protective(HOST_APPROVAL, Fields::boolean),
             guests_allowed: fields.protective(GUESTS_ALLOWED, Fields::boolean),
+            telephone_enabled: read_switch(fields, "telephone_enabled"),
             locked: fields.protective(LOCKED, Fields::boolean),
             e2ee: fields.protective(E2EE, Fields::boolean),
             features: fields.protective(Protective::switches("features"), |fields, name| {

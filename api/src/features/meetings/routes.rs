@@ -17,6 +17,8 @@ use crate::auth::Action;
 use crate::client_address::ClientAddress;
 use crate::features::quality::rating::Quality;
 use crate::features::scheduling::co_hosts;
+use crate::features::telephone::check_enabling;
+use crate::features::telephone::view::DialIn;
 use crate::http::access::{MeetingRequest, check_read};
 use crate::http::body::JsonObject;
 use crate::http::endpoint::{Access, Endpoint, LimitedAction};
@@ -283,6 +285,10 @@ async fn try_update(
     {
         create::check_registration(app, registration, guests_allowed, has_password)?;
     }
+    if draft.telephone_enabled == Some(true) && !meeting.telephone_enabled {
+        let admits_guests = state.counts_callers_as_guests(&Meeting { guests_allowed, ..meeting.clone() });
+        check_enabling(app, draft.e2ee.unwrap_or(meeting.e2ee), admits_guests)?;
+    }
     let (named, presenters) = (draft.co_hosts.take(), draft.presenters.take());
     let mut patch = patch(draft, meeting, password_hash);
     if !is_moderation(&patch) || named.is_some() || presenters.is_some() {
@@ -364,7 +370,8 @@ async fn respond(
         _ => Quality::of(&app.media().stats(Some(meeting.room), Duration::ZERO).await.sessions).score(),
     };
     let activity = MeetingActivity::new(state, meeting, app.services.clock.now());
-    let view = MeetingView::new(meeting).with_code(&app.codes);
+    let mut view = MeetingView::new(meeting).with_code(&app.codes);
+    view.telephone = DialIn::of(app, state, meeting);
     let data = MeetingDetails {
         meeting: if sees_addresses { view } else { view.without_invitees() },
         live_stats: RatedMeetingActivity { activity, quality_score: quality },
@@ -420,11 +427,13 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         recording_access: draft.recording_access.filter(|access| *access != meeting.recording_access),
         webinar: draft.webinar.filter(|webinar| *webinar != meeting.webinar),
         breakout_permissions: draft.breakout_permissions.filter(|wanted| *wanted != meeting.breakout_permissions),
+        telephone_enabled: draft.telephone_enabled.filter(|is_on| *is_on != meeting.telephone_enabled),
         features: draft.features,
         permissions: draft.permissions.into_iter().filter(is_needed).collect(),
         recording: draft.recording,
         recurrence: draft.recurrence.flatten(),
         removed: removed.into_iter().filter(|(is_removed, _)| *is_removed).map(|(_, field)| field).collect(),
+        replaces_telephone_code: false,
         revokes_link,
         is_by_acting_host: false,
         long: false,

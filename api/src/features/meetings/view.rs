@@ -16,6 +16,7 @@ use super::draft::SERVER_META_KEY;
 use crate::auth::{CodeKey, MeetingCode};
 use crate::features::participants::view::denied_permission;
 use crate::features::participants::webrtc::view::{RtcIceServer, WebrtcConfig};
+use crate::features::telephone::view::DialIn;
 
 /// A meeting in a list.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -121,6 +122,12 @@ pub(crate) struct MeetingView {
     /// Absent while both are `false`.
     #[serde(skip_serializing_if = "Option::is_none")]
     breakout_permissions: Option<BreakoutPermissions>,
+    /// Absent while it is `false`.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    telephone_enabled: bool,
+    /// Present if the settings let people join by telephone. Webhook events and data exports don't have it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) telephone: Option<DialIn>,
     started_at: Option<Timestamp>,
     ended_at: Option<Timestamp>,
     /// Always false.
@@ -155,6 +162,8 @@ impl MeetingView {
             recording_access: unless_default(meeting.recording_access),
             webinar: unless_default(meeting.webinar),
             breakout_permissions: unless_default(meeting.breakout_permissions),
+            telephone_enabled: meeting.telephone_enabled,
+            telephone: None,
             started_at: meeting.started_at,
             ended_at: meeting.ended_at,
             is_deleted: false,

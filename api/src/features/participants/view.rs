@@ -29,6 +29,9 @@ pub(crate) struct ParticipantView {
     /// Present, and `true`, for a guest: neither the organisation nor an application vouches for the name.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     unverified: bool,
+    /// Present, and `true`, for a person who has joined by telephone.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    telephone: bool,
     role: RoleName,
     added_at: Timestamp,
     /// When the participant joined. Equal to `added_at` until then.
@@ -91,6 +94,7 @@ impl ParticipantView {
             owner_id: one.device.owner.as_ref().map(ToString::to_string),
             name: one.name.clone(),
             unverified: one.is_unverified(),
+            telephone: one.device.is_telephone,
             role: one.role.into(),
             added_at: one.added_at,
             // Never null, for compatibility with version 0.1.
@@ -193,6 +197,7 @@ pub(crate) fn member_of(entry: &RosterEntry, is_unverified: impl Fn(ParticipantI
         acting_host: entry.is_acting_host,
         guest: entry.is_guest,
         unverified: is_unverified(entry.participant),
+        telephone: entry.is_telephone,
         may_unmute: entry.may_unmute,
         may_use_camera: entry.may_use_camera,
         stage: entry.stage.map(stage_name),

@@ -40,5 +40,6 @@ const fn description(right: Right) -> &'static str {
         Right::SearchUsers => "search for users",
         Right::EraseSelf => "erase your own data",
         Right::RenameSelf => "change your name",
+        Right::AdmitCallers => "let people join by telephone",
     }
 }

@@ -223,6 +223,10 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
     fields.about("recording_enabled", "Meetings can be recorded.");
     fields.about("attendee_permissions", "The permissions of attendees. Omitted ones are granted.");
     fields.about("max_participants", "The limit of participants. Locked, it is the highest that hosts can choose.");
+    fields.about(
+        "telephone_enabled",
+        "People can join new meetings by telephone, if those admit guests. Default: false.",
+    );
     let open = MeetingDefaults::default();
     MeetingDefaults {
         waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean).unwrap_or(open.waiting_room_enabled),
@@ -233,6 +237,7 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
         recording_enabled: read_switch(fields, "recording_enabled").unwrap_or(open.recording_enabled),
         attendee_permissions: open.attendee_permissions.changed(&read_permissions(fields)),
         max_participants: fields.protective(Protective::always("max_participants"), read_limit),
+        telephone_enabled: fields.boolean("telephone_enabled").unwrap_or(open.telephone_enabled),
     }
 }
 

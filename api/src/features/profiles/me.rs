@@ -65,6 +65,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
         has_password,
         cluster_version: state.cluster_version(),
         sends_mail: app.settings.sends_mails,
+        has_telephone: !app.settings.telephone_numbers.is_empty() && state.cluster_version() >= 6,
         policy,
     }
 }

@@ -103,12 +103,12 @@ pub(super) async fn create(call: &Call, body: Body) -> Result<Xml, Failure> {
         return duplicate(call, meeting);
     }
     sent.load(app, &call.integration.key, meeting).await;
-    Ok(Running::find(&app.directory().read_local(), Some(meeting))?.summary(Xml::success()).message("", ""))
+    Ok(Running::find(app, &app.directory().read_local(), Some(meeting))?.summary(Xml::success()).message("", ""))
 }
 
 fn duplicate(call: &Call, meeting: MeetingId) -> Result<Xml, Failure> {
     let state = call.app.directory().read_local();
-    let running = Running::find(&state, Some(meeting))?;
+    let running = Running::find(&call.app, &state, Some(meeting))?;
     let RoomSettings { attendee_password, moderator_password, .. } = running.settings;
     let differs = |name, stored: &str| call.text(name).is_some_and(|sent| sent != stored);
     if differs("attendeePW", attendee_password) || differs("moderatorPW", moderator_password) {
@@ -130,7 +130,8 @@ fn opening(call: &Call) -> Result<Opening, Failure> {
     }
     let defaults = Opening::new(&call.app, &call.integration, call.text("name").unwrap_or(room));
     let mut meeting = defaults.meeting;
-    let settings = room_settings(call, &meeting.name)?;
+    meeting.telephone_enabled &= call.text("guestPolicy") != Some("ALWAYS_DENY");
+    let settings = room_settings(call, &meeting)?;
     // With `ALWAYS_ACCEPT_AUTH`, only those wait whom the platform doesn't know.
     meeting.waiting_room_enabled |= matches!(call.text("guestPolicy"), Some("ASK_MODERATOR" | "ALWAYS_ACCEPT_AUTH"));
     meeting.max_participants = meeting.max_participants.min(call.limit("maxParticipants")?.unwrap_or(u32::MAX));
@@ -142,7 +143,7 @@ fn opening(call: &Call) -> Result<Opening, Failure> {
     Ok(opening)
 }
 
-fn room_settings(call: &Call, title: &str) -> Result<RoomSettings, Failure> {
+fn room_settings(call: &Call, meeting: &NewMeeting) -> Result<RoomSettings, Failure> {
     let password = |name| call.text(name).map_or_else(|| Uuid::new_v4().to_string(), str::to_owned);
     let (attendee_password, moderator_password) = (password("attendeePW"), password("moderatorPW"));
     if attendee_password == moderator_password {
@@ -157,10 +158,16 @@ fn room_settings(call: &Call, title: &str) -> Result<RoomSettings, Failure> {
             return Err(Failure::invalid("guestPolicy", problem));
         }
     };
+    // A `voiceBridge` that the platform has chosen is ignored: it is short, and often the same for every class.
+    let number = call.app.settings.telephone_numbers.first().filter(|_| meeting.telephone_enabled);
+    let code = number.map(|_| call.app.codes.for_callers_after(meeting.id, 0).grouped()).unwrap_or_default();
+    let number = number.map_or("", |one| &one.number);
     let message = |first: Option<&str>, name| {
         let html = call.text(name).unwrap_or_default().replace("%%SERVERURL%%", &call.site.link(&call.app, ""));
-        let text =
-            chat_text(&html).replace("%%DIALNUM%%", "").replace("%%CONFNUM%%", "").replace("%%CONFNAME%%", title);
+        let text = chat_text(&html)
+            .replace("%%DIALNUM%%", number)
+            .replace("%%CONFNUM%%", &code)
+            .replace("%%CONFNAME%%", &meeting.name);
         let text = [first.unwrap_or_default(), &text].join("\n\n");
         text[..text.floor_char_boundary(MESSAGE_BYTES)].trim().to_owned()
     };

@@ -19,7 +19,7 @@ use crate::http::problem::Problem;
 pub(super) const ANONYMOUS: &str = UserId::ANONYMOUS_IDENTITY;
 
 pub(super) async fn join(call: &Call, address: ClientAddress) -> Result<Response, Failure> {
-    let (app, Running { meeting, settings, .. }) = (&call.app, Running::find(&call.state, call.meeting()?)?);
+    let (app, Running { meeting, settings, .. }) = (&call.app, Running::find(&call.app, &call.state, call.meeting()?)?);
     // Nothing else makes a `join` URL expire.
     if call.text("createTime").is_some_and(|time| time.parse() != Ok(meeting.created_at.millis())) {
         let message = "this link is for an earlier meeting: open the meeting again from your course or room";

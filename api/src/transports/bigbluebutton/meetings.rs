@@ -7,22 +7,26 @@ use plenary_directory::state::{Command, PlatformMeeting, RoomSettings, State};
 use super::call::Call;
 use super::failure::Failure;
 use super::xml::Xml;
+use crate::app::App;
 use crate::features::meetings::draft::MAX_PARTICIPANTS;
+use crate::features::telephone::view::DialIn;
 
 /// The records of a meeting that has not ended.
 pub(super) struct Running<'s> {
     pub(super) meeting: &'s Meeting,
     pub(super) settings: &'s RoomSettings,
     origin: &'s PlatformMeeting,
+    dial_in: Option<DialIn>,
 }
 
 impl<'s> Running<'s> {
-    pub(super) fn find(state: &'s State, id: Option<MeetingId>) -> Result<Self, Failure> {
+    pub(super) fn find(app: &App, state: &'s State, id: Option<MeetingId>) -> Result<Self, Failure> {
         let records = |id| {
             Some(Self {
                 meeting: state.meeting(id)?,
                 settings: state.room_settings(id)?,
                 origin: state.platform_meeting(id)?,
+                dial_in: DialIn::of(app, state, state.meeting(id)?),
             })
         };
         id.and_then(records).ok_or_else(Failure::no_meeting)
@@ -30,7 +34,8 @@ impl<'s> Running<'s> {
 
     /// Appends the elements that `create` and `getMeetingInfo` share.
     pub(super) fn summary(&self, xml: Xml) -> Xml {
-        let Self { meeting, settings, origin } = self;
+        let Self { meeting, settings, origin, dial_in } = self;
+        let number = dial_in.as_ref().and_then(|one| one.numbers.first());
         let created = DateTime::from_timestamp_millis(meeting.created_at.millis()).unwrap_or_default();
         // Rounded, because the end was computed a moment before the meeting was created.
         let minutes = settings.ends_at.map_or(0, |end| (end.millis_since(meeting.created_at) + 30_000) / 60_000);
@@ -41,8 +46,8 @@ impl<'s> Running<'s> {
             .text("moderatorPW", &settings.moderator_password)
             .text("createTime", meeting.created_at.millis())
             .text("createDate", created.format("%a %b %d %T UTC %Y"))
-            .text("voiceBridge", 0)
-            .text("dialNumber", "")
+            .text("voiceBridge", dial_in.as_ref().map_or_else(|| "0".to_owned(), |one| one.code.to_string()))
+            .text("dialNumber", number.map_or("", |one| &one.number))
             .text("hasUserJoined", meeting.peak_participants > 0)
             .text("duration", minutes)
             .text("hasBeenForciblyEnded", false)
@@ -97,12 +102,12 @@ pub(super) fn is_running(call: &Call) -> Result<Xml, Failure> {
 }
 
 pub(super) fn info(call: &Call) -> Result<Xml, Failure> {
-    Ok(Running::find(&call.state, call.meeting()?)?.details(&call.state, Xml::success()))
+    Ok(Running::find(&call.app, &call.state, call.meeting()?)?.details(&call.state, Xml::success()))
 }
 
-pub(super) fn list(Call { state, integration, .. }: &Call) -> Xml {
+pub(super) fn list(Call { app, state, integration, .. }: &Call) -> Xml {
     let open = state.open_rooms(&integration.key.tenant, &integration.key.user);
-    let running = open.iter().filter_map(|id| Running::find(state, Some(*id)).ok());
+    let running = open.iter().filter_map(|id| Running::find(app, state, Some(*id)).ok());
     let xml = Xml::success().list("meetings", "meeting", running.map(|one| one.details(state, Xml::default())));
     if open.is_empty() { xml.message("noMeetings", "There are no meetings.") } else { xml }
 }

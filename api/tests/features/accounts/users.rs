@@ -27,7 +27,8 @@ async fn get(world: &World, path: &str) -> Value {
 fn mailed(world: &World) -> String {
     let (state, tenant) = (world.directory.read_local(), "campus_123".parse().unwrap());
     let (address, codes) = ("https://meet.example.org", CodeKey::new(b"codes"));
-    let writer = Writer { address, sender: "plenary@example.org", tokens: &world.tokens, codes: &codes };
+    let writer =
+        Writer { address, sender: "plenary@example.org", tokens: &world.tokens, codes: &codes, telephone_numbers: &[] };
     state.mails(&tenant).map(|mail| writer.letter_to_send(&state, mail).unwrap().text).collect()
 }
 

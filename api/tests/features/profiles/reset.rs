@@ -29,7 +29,13 @@ async fn ask_for_link(world: &World, email: &str) -> Answer {
 fn mailed_links(world: &World) -> Vec<String> {
     let (state, tenant) = (world.directory.read_local(), "campus_123".parse().unwrap());
     let codes = CodeKey::new(b"codes");
-    let writer = Writer { address: SITE, sender: "plenary@example.org", tokens: &world.tokens, codes: &codes };
+    let writer = Writer {
+        address: SITE,
+        sender: "plenary@example.org",
+        tokens: &world.tokens,
+        codes: &codes,
+        telephone_numbers: &[],
+    };
     let texts = state.mails(&tenant).map(|mail| writer.letter_to_send(&state, mail).unwrap().text);
     texts.map(|text| text.split_whitespace().find(|word| word.starts_with("http")).unwrap().to_owned()).collect()
 }

@@ -89,8 +89,13 @@ impl School {
     /// Every personal link in an email becomes a credential of its recipient.
     pub(super) fn read_mail(&mut self) {
         let (state, tenant, codes) = (self.node.state(), TENANT.parse().unwrap(), CodeKey::new(b"codes"));
-        let writer =
-            Writer { address: SITE, sender: "plenary@example.org", tokens: &self.node.world().tokens, codes: &codes };
+        let writer = Writer {
+            address: SITE,
+            sender: "plenary@example.org",
+            tokens: &self.node.world().tokens,
+            codes: &codes,
+            telephone_numbers: &[],
+        };
         for mail in state.mails(&tenant) {
             let Some(owner) = Person::ALL.into_iter().find(|who| mail.address == who.address()) else { continue };
             let letter = writer.letter_to_send(&state, mail).map(|letter| letter.text).unwrap_or_default();

@@ -54,6 +54,7 @@ impl School {
             sender: ADDRESS,
             tokens: &self.node.world().tokens,
             codes: &codes,
+            telephone_numbers: &[],
         };
         let tenant = &state.meeting(self.facts.meeting().id.parse().unwrap()).unwrap().tenant;
         let mail = state.mails(tenant).rfind(|mail| mail.address == ADDRESS).unwrap();

@@ -532,6 +532,7 @@ pub enum Command {
     Caption(CaptionCommand),
     Webhook(WebhookCommand),
     Archive(ArchiveCommand),
+    TelephoneCall(super::CallCommand),
 }
 
 /// Defines [`Command::of_feature`], and a pattern for the same variants that keeps matches over [`Command`] exhaustive.
@@ -556,7 +557,7 @@ macro_rules! feature_commands {
 feature_commands! {
     Account, Agenda, Archive, Audit, Breakout, CalendarFeed, Caption, Certificate, Consent, File, Handover,
     Integration, Job, LiveKit, Notes, Object, PersonalRoom, Platform, Policy, Poll, Profile, Question, Quota,
-    Recording, Registration, Schedule, Share, Stream, Summary, Webhook, Whiteboard,
+    Recording, Registration, Schedule, Share, Stream, Summary, TelephoneCall, Webhook, Whiteboard,
 }
 
 enum_layout!(Command {
@@ -654,6 +655,7 @@ enum_layout!(Command {
     550 since 6: Summary(command),
     551 since 6: Registration(command),
     580 since 6: Notes(command),
+    590 since 6: TelephoneCall(command),
     520 since 5: Platform(command),
     400 since 5: ReportHealth { node, seen, fault },
 });

@@ -30,12 +30,13 @@ pub enum Topic {
     Callbacks,
     Whiteboards,
     Notes,
+    TelephoneCalls,
     /// See [`State::forgot_at`].
     Erasures,
 }
 
 impl Topic {
-    pub(crate) const ALL: [Self; 12] = [
+    pub(crate) const ALL: [Self; 13] = [
         Self::Nodes,
         Self::Settings,
         Self::Certificates,
@@ -47,6 +48,7 @@ impl Topic {
         Self::Callbacks,
         Self::Whiteboards,
         Self::Notes,
+        Self::TelephoneCalls,
         Self::Erasures,
     ];
 
@@ -69,6 +71,7 @@ impl Topic {
             Self::Callbacks => same!(callbacks),
             Self::Whiteboards => same!(whiteboards, whiteboard_elements),
             Self::Notes => same!(notes),
+            Self::TelephoneCalls => same!(telephone_calls),
             Self::Erasures => new.forgot_at == old.forgot_at,
         }
     }

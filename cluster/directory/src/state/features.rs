@@ -39,6 +39,7 @@ pub(crate) mod recordings;
 pub(crate) mod registrations;
 pub(crate) mod stays;
 pub(crate) mod streams;
+pub(crate) mod telephone;
 pub(crate) mod webhooks;
 pub(crate) mod webinars;
 pub(crate) mod whiteboards;
@@ -62,6 +63,7 @@ pub(crate) const HOOKS: &[Hooks] = &[
     platforms::HOOKS,
     accounts::maker_rights::HOOKS,
     registrations::content::HOOKS,
+    telephone::HOOKS,
 ];
 
 /// The rejection of one feature. All of them share the variant numbers of [`super::Rejection`].
@@ -82,6 +84,7 @@ pub enum FeatureRejection {
     Recording(#[from] recordings::rejection::RecordingRejection),
     Registration(#[from] registrations::rejection::RegistrationRejection),
     Stream(#[from] streams::rejection::StreamRejection),
+    Telephone(#[from] telephone::rejection::TelephoneRejection),
     Webhook(#[from] webhooks::rejection::WebhookRejection),
     Whiteboard(#[from] whiteboards::rejection::WhiteboardRejection),
 }
@@ -101,6 +104,7 @@ enum_layout!(FeatureRejection {} nested {
     Recording(recordings::rejection::RecordingRejection),
     Registration(registrations::rejection::RegistrationRejection),
     Stream(streams::rejection::StreamRejection),
+    Telephone(telephone::rejection::TelephoneRejection),
     Webhook(webhooks::rejection::WebhookRejection),
     Whiteboard(whiteboards::rejection::WhiteboardRejection),
 });

@@ -5,7 +5,10 @@
 
 use std::net::SocketAddr;
 
-use super::{Applied, Command, ObjectCommand, Proposal, ProposalId, RecordingCommand, Rejection, State, StreamCommand};
+use super::{
+    Applied, Command, ObjectCommand, Proposal, ProposalId, RecordingCommand, Rejection, State, StreamCommand,
+    TelephoneCall,
+};
 use crate::model::{Node, NodeAddresses, NodeId, ObjectPlace, StoredObject, Timestamp};
 
 impl State {
@@ -14,7 +17,7 @@ impl State {
     ///
     /// Live meetings stay live, so that people can join again. Their participants leave and their recordings stop at
     /// the time of the backup, so that the time until the restore counts neither as attendance nor as recorded time.
-    /// Streams stop too.
+    /// Streams and telephone calls stop too.
     ///
     /// # Errors
     /// The rejection of one of these changes, which is a bug.
@@ -48,8 +51,9 @@ impl State {
             Some(Command::CloseSession { meeting: one.meeting, participant: one.id, session: one.lost?.id, left: true })
         });
         let streams = self.streams().map(|one| StreamCommand::Stop { meeting: one.meeting, stream: one.id });
+        let calls = self.telephone_calls().map(TelephoneCall::end);
         let commands: Vec<Command> =
-            stops.map(Command::Recording).chain(streams.map(Command::Stream)).chain(leaves).collect();
+            stops.map(Command::Recording).chain(streams.map(Command::Stream)).chain(leaves).chain(calls).collect();
         for command in commands {
             // A rejection is harmless: it means that an earlier command has already had this effect.
             let _ = self.apply_offline(command);

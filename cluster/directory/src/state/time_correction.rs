@@ -24,6 +24,7 @@ impl State {
         self.correct_vacancies(to);
         self.correct_callbacks(to);
         self.correct_jobs(to);
+        self.correct_telephone_calls(to);
         Applied::Done
     }
 

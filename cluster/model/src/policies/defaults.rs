@@ -111,9 +111,12 @@ pub struct MeetingDefaults {
     /// The participant limit. Absent if the policy sets none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub max_participants: Option<u32>,
+    /// Present, and `true`, if people can join by telephone. It has no lock: deny the right `admit_callers` instead.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub telephone_enabled: bool,
 }
 
-/// The defaults without a policy, which are the loosest values.
+/// The defaults without a policy, which are the loosest values of the settings that can be locked.
 impl Default for MeetingDefaults {
     fn default() -> Self {
         Self {
@@ -125,6 +128,7 @@ impl Default for MeetingDefaults {
             recording_enabled: true,
             attendee_permissions: AttendeePermissions::default(),
             max_participants: None,
+            telephone_enabled: false,
         }
     }
 }
@@ -142,6 +146,7 @@ impl MeetingDefaults {
             recording_enabled: meeting.features.recording_enabled,
             attendee_permissions: AttendeePermissions::denying(meeting.denied.iter().copied()),
             max_participants: Some(meeting.max_participants),
+            telephone_enabled: meeting.telephone_enabled,
         }
     }
 

@@ -56,8 +56,8 @@ impl Preset {
 fn open() -> Policy {
     Policy {
         roles: Vec::new(),
-        other_roles: Right::ALL.into(),
-        guests: Right::ALL.into_iter().filter(|right| *right != Right::Stream).collect(),
+        other_roles: Right::LISTED.into(),
+        guests: Right::LISTED.into_iter().filter(|right| *right != Right::Stream).collect(),
         domains: BTreeSet::new(),
         meeting_defaults: MeetingDefaults::default(),
         locked: BTreeSet::new(),

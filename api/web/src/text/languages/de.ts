@@ -3898,6 +3898,8 @@ export const mail: MailTexts = {
   repeats_count: 'Anzahl der Termine: {count}',
   join: 'Teilnehmen',
   code: 'Meetingcode: {code}',
+  telephone: 'Um per Telefon teilzunehmen, rufen Sie an und geben Sie den Code {code} ein, gefolgt von #.',
+  telephone_changed: 'Die Angaben zur Teilnahme per Telefon haben sich geändert. Ein früherer Code gilt nicht mehr.',
   needs_password: 'Melden Sie sich an, um teilzunehmen. Gäste brauchen das Meetingpasswort.',
   personal_link: 'Dieser Link ist persönlich: Wer ihn öffnet, nimmt unter Ihrem Namen teil.',
   encrypted:

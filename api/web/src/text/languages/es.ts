@@ -3887,6 +3887,8 @@ export const mail: MailTexts = {
   repeats_count: 'Número de reuniones: {count}',
   join: 'Unirse',
   code: 'Código de la reunión: {code}',
+  telephone: 'Para unirse por teléfono, llame e introduzca el código {code}, seguido de #.',
+  telephone_changed: 'Los datos para unirse por teléfono han cambiado. Los códigos anteriores ya no funcionan.',
   needs_password: 'Inicie sesión para unirse. Los visitantes necesitan la contraseña de la reunión.',
   personal_link: 'Este enlace es personal: cualquiera que lo abra se unirá en su nombre.',
   encrypted:

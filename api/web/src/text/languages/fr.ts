@@ -3935,6 +3935,8 @@ export const mail: MailTexts = {
   repeats_count: 'Nombre de réunions\u00a0: {count}',
   join: 'Rejoindre',
   code: 'Code de la réunion\u00a0: {code}',
+  telephone: 'Pour participer par téléphone, appelez et saisissez le code {code}, suivi de #.',
+  telephone_changed: 'Les informations pour participer par téléphone ont changé. Un ancien code ne fonctionne plus.',
   needs_password: 'Connectez-vous pour la rejoindre. Les invités sans compte ont besoin du mot de passe de la réunion.',
   personal_link: 'Ce lien est personnel\u00a0: toute personne qui l’ouvre participe sous votre identité.',
   encrypted:

@@ -3715,6 +3715,8 @@ export const mail: MailTexts = {
   repeats_count: '開催回数: {count}',
   join: '参加リンク',
   code: '会議コード: {code}',
+  telephone: '電話で参加するには、次の番号に電話をかけ、コード {code} に続けて # を押してください。',
+  telephone_changed: '電話で参加するための情報が変更されました。以前のコードは使用できません。',
   needs_password: 'ログインしてご参加ください。ゲストの方は会議のパスワードが必要です。',
   personal_link: 'このリンクはご本人専用です。他の人が開くと、あなたとして参加できてしまいます。',
   encrypted:

@@ -3863,6 +3863,8 @@ export const mail: MailTexts = {
   repeats_count: 'Número de reuniões: {count}',
   join: 'Entrar',
   code: 'Código da reunião: {code}',
+  telephone: 'Para entrar por telefone, ligue e digite o código {code}, seguido de #.',
+  telephone_changed: 'Os dados para entrar por telefone mudaram. Um código anterior não funciona mais.',
   needs_password: 'Faça login para entrar. Visitantes precisam da senha da reunião.',
   personal_link: 'Este link é pessoal: quem o abrir entrará em seu nome.',
   encrypted:

@@ -3569,6 +3569,8 @@ export const mail: MailTexts = {
   repeats_count: '会议次数：{count}',
   join: '加入会议',
   code: '会议代码：{code}',
+  telephone: '如需通过电话入会，请拨打以下号码，输入代码 {code}，然后按 # 键。',
+  telephone_changed: '电话入会信息已更改，之前的代码已失效。',
   needs_password: '请登录后加入。访客需要输入会议密码。',
   personal_link: '这是您的专属链接：任何打开此链接的人都将以您的身份入会。',
   encrypted: '此会议已端到端加密。您还需要完整链接或加密口令，主持人会另行发送。',

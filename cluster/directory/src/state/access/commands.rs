@@ -5,11 +5,12 @@
 use crate::format::examples::of_each_variant;
 use crate::model::{RecordingAccess, Right, ShareAudience, StageStatus};
 use crate::state::{
-    AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CaptionCommand,
-    CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand, IntegrationCommand,
-    JobCommand, LiveKitCommand, NotesCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand, PolicyCommand,
-    PollCommand, ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch, RegistrationCommand,
-    ScheduleCommand, ShareCommand, StreamCommand, SummaryCommand, WebhookCommand, WhiteboardCommand,
+    AccountCommand, AgendaCommand, ArchiveCommand, AuditCommand, BreakoutCommand, CalendarFeedCommand, CallCommand,
+    CaptionCommand, CertificateCommand, ClientChange, Command, ConsentCommand, FileCommand, HandoverCommand,
+    IntegrationCommand, JobCommand, LiveKitCommand, NotesCommand, ObjectCommand, PersonalRoomCommand, PlatformCommand,
+    PolicyCommand, PollCommand, ProfileCommand, QuestionCommand, QuotaCommand, RecordingCommand, RecordingPatch,
+    RegistrationCommand, ScheduleCommand, ShareCommand, StreamCommand, SummaryCommand, WebhookCommand,
+    WhiteboardCommand,
 };
 
 /// For the cluster's own commands, and for those that only a route's access limits. Ending and deleting are among
@@ -328,6 +329,12 @@ impl Command {
                 | StreamCommand::ReportTarget { .. }
                 | StreamCommand::Consent { .. } => keeps_access(NONE),
             },
+            Self::TelephoneCall(
+                CallCommand::Start { .. }
+                | CallCommand::Update { .. }
+                | CallCommand::TakeOver { .. }
+                | CallCommand::End { .. },
+            ) => keeps_access(NONE),
             Self::Webhook(
                 WebhookCommand::Create(_)
                 | WebhookCommand::Update { .. }

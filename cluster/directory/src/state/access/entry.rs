@@ -1,8 +1,10 @@
 //! What a person needs in order to enter a meeting.
 
 use super::{Place, Standing, is_sent_to_wait};
-use crate::model::{Departure, LinkGrant, Meeting, Participant, ParticipantStatus, RegistrationMode, Role, UserKind};
-use crate::state::{RegistrationRejection, Rejection, State};
+use crate::model::{
+    Departure, LinkGrant, Meeting, Participant, ParticipantStatus, RegistrationMode, Right, Role, UserKind,
+};
+use crate::state::{GuestPolicy, RegistrationRejection, Rejection, State, TelephoneRejection};
 
 impl Place {
     /// Checks that a participant may open a session.
@@ -27,6 +29,34 @@ impl State {
     pub fn check_live_for(&self, meeting: &Meeting, one: &Participant) -> Result<(), Rejection> {
         let waits = one.role == Role::Attendee && self.is_backstage(meeting.id) && !self.is_hosts_device(meeting, one);
         if waits { Err(Rejection::MeetingNotLive) } else { Ok(()) }
+    }
+
+    /// Checks that a meeting's settings let new callers in. The lock and the limit of participants are not among them.
+    ///
+    /// # Errors
+    /// What keeps callers out.
+    pub fn check_callers(&self, meeting: &Meeting) -> Result<(), Rejection> {
+        let is_enabled =
+            meeting.telephone_enabled && self.creator_has_right(&meeting.tenant, &meeting.creator, Right::AdmitCallers);
+        if is_enabled && meeting.e2ee {
+            return Err(Rejection::MeetingEncrypted);
+        }
+        if !is_enabled || !self.counts_callers_as_guests(meeting) {
+            return Err(TelephoneRejection::NotOpen.into());
+        }
+        if meeting.webinar.registration != RegistrationMode::Off {
+            return Err(RegistrationRejection::Required.into());
+        }
+        Ok(self.check_guest(meeting, None, None)?)
+    }
+
+    /// Whether a meeting's rule for guests lets callers in. An application's room lacks `guests_allowed` only so that its
+    /// id admits nobody, which says nothing about its telephone code.
+    #[must_use]
+    pub fn counts_callers_as_guests(&self, meeting: &Meeting) -> bool {
+        let denies_guests =
+            || self.room_settings(meeting.id).is_some_and(|room| room.guest_policy == GuestPolicy::Deny);
+        meeting.guests_allowed || meeting.creator.kind() == UserKind::Integration && !denies_guests()
     }
 }
 
@@ -78,6 +108,9 @@ impl Standing<'_> {
     /// Whether they must sign in. The guests of an issuer need not, because it vouches for them.
     #[must_use]
     pub fn needs_account(&self) -> bool {
+        if self.is_telephone() {
+            return !self.state.counts_callers_as_guests(self.meeting);
+        }
         let has_none = self.who.user.is_none_or(|user| self.who.is_guest && user.kind() == UserKind::Guest);
         !self.meeting.guests_allowed && has_none && !self.is_creator() && !self.is_expected_user()
     }
@@ -99,7 +132,12 @@ impl Standing<'_> {
     /// Whether a new client of theirs has to wait for a host, unless it continues an [admission](Self::was_admitted).
     #[must_use]
     pub fn needs_admission(&self) -> bool {
-        (self.meeting.require_host_approval || self.is_stopped_by_waiting_room() || self.is_held_back())
+        // A caller can't enter a password, so a host decides instead.
+        let lacks_password = self.is_telephone() && self.needs_password();
+        (self.meeting.require_host_approval
+            || self.is_stopped_by_waiting_room()
+            || self.is_held_back()
+            || lacks_password)
             && !self.is_moderator()
     }
 
@@ -189,6 +227,10 @@ impl Standing<'_> {
     /// Whether their record exists only because of a join link, with which they would have to wait.
     pub(super) fn has_link_to_waiting_room(&self) -> bool {
         self.record.is_some_and(|one| one.link.is_some() && one.joined_at.is_none()) && self.needs_admission()
+    }
+
+    fn is_telephone(&self) -> bool {
+        self.record.is_some_and(|one| one.device.is_telephone)
     }
 
     fn is_held_back(&self) -> bool {

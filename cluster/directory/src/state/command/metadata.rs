@@ -77,7 +77,11 @@ impl Command {
             }
             Self::UpdateMeeting { meeting, patch, .. } => {
                 let only_revokes = patch.revokes_link && patch.password_hash.is_none();
-                let action = if only_revokes { "meeting.revoke_link" } else { "meeting.update" };
+                let action = match (only_revokes, patch.replaces_telephone_code) {
+                    (true, _) => "meeting.revoke_link",
+                    (false, true) => "meeting.replace_telephone_code",
+                    (false, false) => "meeting.update",
+                };
                 Properties::audited_in(action, *meeting).unique()
             }
             Self::DeleteMeeting { meeting } => Properties::audited_in("meeting.delete", *meeting).frees_space(),

@@ -104,6 +104,8 @@ impl State {
             idle: None,
             webinar: new.webinar,
             is_preparation: false,
+            telephone_enabled: new.telephone_enabled,
+            replaced_telephone_codes: 0,
         }
     }
 

@@ -21,7 +21,9 @@ impl State {
     /// have a notification in the queue, because its content is rendered when it is sent.
     pub(crate) fn announce_change(&mut self, before: &Meeting) {
         let Some(meeting) = self.meetings.get(&before.id).map(Arc::clone) else { return };
-        if self.cluster_version() < 2 || !matters(before, &meeting) || !self.is_upcoming(&meeting) {
+        let code = |one: &Meeting| self.check_callers(one).is_ok().then_some(one.replaced_telephone_codes);
+        let is_news = matters(before, &meeting) || code(before) != code(&meeting);
+        if self.cluster_version() < 2 || !is_news || !self.is_upcoming(&meeting) {
             return;
         }
         let about: Vec<&Mail> = self.mails_about(meeting.id).collect();

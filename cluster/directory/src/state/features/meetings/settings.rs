@@ -51,6 +51,7 @@ pub struct NewMeeting {
     pub recurrence: Option<Recurrence>,
     pub webinar: WebinarSettings,
     pub breakout_permissions: BreakoutPermissions,
+    pub telephone_enabled: bool,
     /// See [`Self::measured`].
     pub long: bool,
 }
@@ -94,6 +95,7 @@ impl NewMeeting {
             recurrence: None,
             webinar: WebinarSettings::default(),
             breakout_permissions: BreakoutPermissions::default(),
+            telephone_enabled: false,
             long: false,
         }
     }
@@ -134,6 +136,8 @@ pub struct MeetingPatch {
     pub recurrence: Option<Recurrence>,
     pub webinar: Option<WebinarSettings>,
     pub breakout_permissions: Option<BreakoutPermissions>,
+    pub telephone_enabled: Option<bool>,
+    pub replaces_telephone_code: bool,
     /// Revokes the invitation link that bypasses the password.
     pub revokes_link: bool,
     /// See [`State::check_change_by_acting_host`].
@@ -189,6 +193,7 @@ struct_layout!(NewMeeting {
 } since 2 { long, denied } since 3 { e2ee } since 4 { private_chat, chat_history, recording_access } since 6 {
     webinar,
     breakout_permissions,
+    telephone_enabled,
 });
 struct_layout!(MeetingPatch {
     name,
@@ -212,7 +217,7 @@ struct_layout!(MeetingPatch {
     chat_history,
     recording_access,
     revokes_link,
-} since 5 { is_by_acting_host } since 6 { webinar, breakout_permissions });
+} since 5 { is_by_acting_host } since 6 { webinar, breakout_permissions, telephone_enabled, replaces_telephone_code });
 enum_layout!(OptionalField { 0: StartTime, 1: EndTime, 2: Recurrence });
 
 pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
@@ -240,6 +245,8 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
         recurrence,
         webinar,
         breakout_permissions,
+        telephone_enabled,
+        replaces_telephone_code,
         revokes_link,
         removed,
         is_by_acting_host: _,
@@ -267,6 +274,8 @@ pub(crate) fn patched(mut meeting: Meeting, patch: MeetingPatch) -> Meeting {
     set(&mut meeting.webinar, webinar);
     set(&mut meeting.breakout_permissions, breakout_permissions);
     set(&mut meeting.recurrence, recurrence.map(Some));
+    set(&mut meeting.telephone_enabled, telephone_enabled);
+    meeting.replaced_telephone_codes = meeting.replaced_telephone_codes.wrapping_add(replaces_telephone_code.into());
     meeting.revoked_links = meeting.revoked_links.wrapping_add(revokes_link.into());
     for (permission, is_granted) in permissions {
         if is_granted {

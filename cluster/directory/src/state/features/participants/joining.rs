@@ -117,6 +117,9 @@ impl State {
         let leads = participant.role.can_moderate();
         let standing = Standing::of_record(self, record, &participant, email);
         let is_new = !is_second && !standing.is_welcome();
+        if device.is_telephone && is_new {
+            self.check_callers(record)?;
+        }
         if device.owner.is_none() {
             standing.check_registration()?;
         }

@@ -42,7 +42,7 @@ enum_layout!(ParticipantStatus {
     6: Waiting,
 });
 struct_layout!(PublishedTrack { source, muted });
-struct_layout!(Device { platform, browser } since 3 { owner, network } since 4 { has_guest_user } since 6 { has_typed_name });
+struct_layout!(Device { platform, browser } since 3 { owner, network } since 4 { has_guest_user } since 6 { has_typed_name, is_telephone });
 struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at } since 3 { livekit });
 enum_layout!(Departure {
     0 since 4: Left,

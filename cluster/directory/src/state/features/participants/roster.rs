@@ -47,6 +47,8 @@ pub struct RosterEntry {
     pub assigned_room: Option<RoomId>,
     /// See [`crate::model::Participant::asked_for_help_at`].
     pub asked_for_help_at: Option<Timestamp>,
+    /// See [`crate::model::Device::is_telephone`].
+    pub is_telephone: bool,
 }
 
 struct_layout!(RosterEntry { participant, name, role, session, tracks, reconnecting } since 2 {
@@ -61,7 +63,7 @@ struct_layout!(RosterEntry { participant, name, role, session, tracks, reconnect
     room,
     assigned_room,
     asked_for_help_at,
-} since 5 { may_use_camera, stage });
+} since 5 { may_use_camera, stage } since 6 { is_telephone });
 
 impl RosterEntry {
     #[must_use]
@@ -86,6 +88,7 @@ impl RosterEntry {
             room: participant.room,
             assigned_room: participant.assigned_room,
             asked_for_help_at: participant.asked_for_help_at,
+            is_telephone: participant.device.is_telephone,
         }
     }
 }

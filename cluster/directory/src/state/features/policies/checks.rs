@@ -158,7 +158,7 @@ impl<'c> Checks<'c> {
 
     fn new_meeting(&self, new: &NewMeeting, rights: &[Right]) -> Checked {
         rights.iter().try_for_each(|right| self.both(*right))?;
-        self.turned_on([new.guests_allowed, new.e2ee, new.recording.auto_record])?;
+        self.turned_on([new.guests_allowed, new.e2ee, new.recording.auto_record, new.telephone_enabled])?;
         self.invited(&new.invited, &[])?;
         self.registration(RegistrationMode::Off, new.webinar.registration)?;
         self.locks(new.lockable_settings(), None)
@@ -170,6 +170,7 @@ impl<'c> Checks<'c> {
             patch.guests_allowed == Some(true) && !meeting.guests_allowed,
             patch.e2ee == Some(true) && !meeting.e2ee,
             patch.recording.as_ref().is_some_and(|config| config.auto_record) && !meeting.recording.auto_record,
+            patch.telephone_enabled == Some(true) && !meeting.telephone_enabled,
         ])?;
         self.invited(patch.invited.as_deref().unwrap_or_default(), &meeting.invited)?;
         self.registration(meeting.webinar.registration, patch.webinar.unwrap_or(meeting.webinar).registration)?;
@@ -183,6 +184,7 @@ impl<'c> Checks<'c> {
             recording_enabled: patch.features.unwrap_or(meeting.features).recording_enabled,
             attendee_permissions: current.attendee_permissions.changed(&patch.permissions),
             max_participants: patch.max_participants.or(current.max_participants),
+            telephone_enabled: patch.telephone_enabled.unwrap_or(current.telephone_enabled),
         };
         self.locks(wanted, Some(current))
     }
@@ -241,9 +243,9 @@ impl<'c> Checks<'c> {
         if old == RegistrationMode::Off && new != old { self.both(Right::InviteOutsiders) } else { Ok(()) }
     }
 
-    /// Checks the settings that need a right: guests, encryption and automatic recording.
-    fn turned_on(&self, settings: [bool; 3]) -> Checked {
-        let needed = settings.into_iter().zip([Right::AdmitGuests, Right::Encrypt, Right::Record]);
+    /// Checks the settings that need a right: guests, encryption, automatic recording and callers.
+    fn turned_on(&self, settings: [bool; 4]) -> Checked {
+        let needed = settings.into_iter().zip([Right::AdmitGuests, Right::Encrypt, Right::Record, Right::AdmitCallers]);
         needed.filter(|(is_on, _)| *is_on).try_for_each(|(_, right)| self.both(right))
     }
 

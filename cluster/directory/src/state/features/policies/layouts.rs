@@ -38,6 +38,7 @@ enum_layout!(Right {
     9 since 5: SearchUsers,
     10 since 5: EraseSelf,
     11 since 5: RenameSelf,
+    12 since 6: AdmitCallers,
 });
 enum_layout!(LockableSetting {
     0 since 4: WaitingRoomEnabled,
@@ -58,7 +59,7 @@ struct_layout!(MeetingDefaults {
     chat_history,
     recording_access,
     recording_enabled,
-} since 5 { attendee_permissions, max_participants });
+} since 5 { attendee_permissions, max_participants } since 6 { telephone_enabled });
 struct_layout!(RetentionDays { meeting_days, occurrence_days, recording_days });
 struct_layout!(Policy {
     roles,

@@ -25,6 +25,7 @@ impl NewMeeting {
             recording_enabled: self.features.recording_enabled,
             attendee_permissions: AttendeePermissions::denying(self.denied.iter().copied()),
             max_participants: Some(self.max_participants),
+            telephone_enabled: self.telephone_enabled,
         }
     }
 }
@@ -38,7 +39,8 @@ impl State {
     }
 
     /// Applies the defaults to a meeting whose settings no host has chosen, where they are stricter. Only a lock
-    /// lowers the participant limit, since an application's rooms have none unless it sets one.
+    /// lowers the participant limit, since an application's rooms have none unless it sets one. The default for callers
+    /// applies although it is looser, because nothing else could open such a meeting to them before it starts.
     #[must_use]
     pub fn with_meeting_defaults(&self, new: NewMeeting) -> NewMeeting {
         let max_participants = self.policy(&new.tenant).and_then(|policy| policy.limits().max_participants);
@@ -53,6 +55,7 @@ impl State {
             chat_history: values.chat_history,
             recording_access: values.recording_access,
             features: Features { recording_enabled: values.recording_enabled, ..new.features },
+            telephone_enabled: defaults.telephone_enabled && !new.e2ee,
             ..new
         }
     }
@@ -98,6 +101,11 @@ impl State {
             waiting_room_enabled: values.waiting_room_enabled && has_host,
             attendee_permissions: if has_host { values.attendee_permissions } else { AttendeePermissions::default() },
             guests_allowed: values.guests_allowed && self.creator_has_right(tenant, creator, Right::AdmitGuests),
+            telephone_enabled: values.telephone_enabled
+                && has_host
+                && [Right::AdmitGuests, Right::AdmitCallers]
+                    .into_iter()
+                    .all(|right| self.creator_has_right(tenant, creator, right)),
             ..values
         }
     }
@@ -158,7 +166,8 @@ impl State {
         let values = current.within(compatible(self.fitted(tenant, creator, limits), meeting.e2ee));
         let auto_record = meeting.recording.auto_record && self.creator_has_right(tenant, creator, Right::Record);
         let keeps_groups = self.unlocked(tenant, meeting.breakout_permissions) == meeting.breakout_permissions;
-        if values == current && auto_record == meeting.recording.auto_record && keeps_groups {
+        let loses_callers = meeting.telephone_enabled && !self.creator_has_right(tenant, creator, Right::AdmitCallers);
+        if values == current && auto_record == meeting.recording.auto_record && keeps_groups && !loses_callers {
             return;
         }
         let patch = MeetingPatch {
@@ -171,6 +180,7 @@ impl State {
             recording: Some(RecordingConfig { auto_record, ..meeting.recording.clone() }),
             permissions: values.attendee_permissions.denied().map(|permission| (permission, false)).collect(),
             max_participants: values.max_participants,
+            telephone_enabled: loses_callers.then_some(false),
             ..MeetingPatch::default()
         };
         // This can't be rejected: it changes no text, and nothing that encryption rules out.
