@@ -23,6 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 PURE = [
     "node/codec/src",
     "node/media/src",
+    "node/telephone/src",
     "node/turn/src",
     "api/calendar/src",
     "api/input/src",

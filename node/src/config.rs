@@ -17,7 +17,7 @@ mod sections;
 mod shared;
 mod source;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 mod text;
 mod tree;
 mod validation;
@@ -42,6 +42,8 @@ pub use sections::quotas::Quotas;
 pub(crate) use sections::roles::mapping;
 pub use sections::saml::Saml;
 pub use sections::storage::Storage;
+pub(crate) use sections::telephone::SIP_TLS_PORT;
+pub use sections::telephone::{Number, Srtp, Telephone, Trunk};
 pub(crate) use sections::tls::dns_name;
 pub use sections::tls::{Acme, Tls};
 pub use sections::{Log, LogFormat, Secret};
@@ -93,6 +95,8 @@ pub struct Config {
     pub recording: Recording,
     /// Live streams.
     pub streaming: Streaming,
+    /// Dial-in.
+    pub telephone: Telephone,
     /// Live captions.
     pub speech: Speech,
     /// Transcripts of recordings.
@@ -131,6 +135,7 @@ impl Default for Config {
             quotas: Quotas::default(),
             recording: Recording::default(),
             streaming: Streaming::default(),
+            telephone: Telephone::default(),
             speech: Speech::default(),
             transcription: Transcription::default(),
             summary: Summary::default(),

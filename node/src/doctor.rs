@@ -36,6 +36,7 @@ mod probes;
 mod providers;
 mod speech;
 mod streams;
+mod telephone;
 mod time_zones;
 mod turn;
 
@@ -91,6 +92,7 @@ pub(crate) struct Doctor {
     /// Empty until this node has registered.
     pub(crate) storage: Arc<OnceLock<ObjectStorage>>,
     pub(crate) speech_model: SharedModelStatus,
+    pub(crate) telephone: Arc<crate::features::telephone::status::Status>,
     /// Whether the node has started its TURN server and its speech recognition. It needs a quorum for that.
     pub(crate) has_services: AtomicBool,
 }
@@ -147,11 +149,12 @@ impl Doctor {
             let names = dns::resolve(config).await;
             [self.check_media(&names).await, self.check_names(&names)].concat()
         };
-        let (links, addresses, certificates, turn, services, zones) = join!(
+        let (links, addresses, certificates, turn, telephone, services, zones) = join!(
             self.try_links(),
             within_timeout(media::CHECK, addresses),
             within_timeout(certificate::CHECK, self.check_certificates()),
             within_timeout(turn::CHECK, self.check_own_turn(has_services)),
+            within_timeout(telephone::CHECK, self.check_telephone()),
             check_services(config, self.identity.cluster(), self.directory.time(), ffmpeg::SHORT_WAIT),
             within_timeout(time_zones::CHECK, time_zones::check_system()),
         );
@@ -159,7 +162,7 @@ impl Doctor {
         let own = [self.check_load(), speech::judge(config, model.as_ref()), machine::check_open_files()];
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let wrong_clocks = wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect();
-        let findings = [addresses, certificates, turn, services, zones, own.concat()].concat();
+        let findings = [addresses, certificates, turn, telephone, services, zones, own.concat()].concat();
         Examination { findings, links, wrong_clocks, time_zone_rules: time_zones::version_in_use() }
     }
 

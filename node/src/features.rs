@@ -21,6 +21,7 @@ pub(crate) mod recordings;
 pub(crate) mod signing_secrets;
 pub(crate) mod streams;
 pub(crate) mod summaries;
+pub(crate) mod telephone;
 pub(crate) mod text_jobs;
 #[cfg(feature = "speech")]
 pub(crate) mod transcripts;
@@ -56,6 +57,7 @@ pub fn check_config(config: &Config) -> Result<(), ConfigError> {
     if !language.is_empty() && config.transcription.language_code().is_none() {
         return Err(invalid("transcription.language", "write a language code such as \"en\" or \"de\""));
     }
+    telephone::settings::check(config)?;
     ModelServer::for_speech(config)?;
     ModelServer::for_summaries(config)?;
     ldap::LdapServers::from_config(&config.auth.ldap)?;

@@ -19,6 +19,7 @@ mod services;
 mod site;
 mod starting;
 mod tasks;
+mod telephone;
 mod turn;
 
 use std::sync::Arc;
@@ -74,6 +75,7 @@ impl Node {
         let tls_ports = bind_gateway(&mut config)?;
         let socket_io_listener = bind_socket_io(&config).await?;
         let metrics_port = MetricsPort::bind(&config).await?;
+        let sip_ports = telephone::bind_sip(&config).await?;
         let mut starting = Starting::begin(&listener, &config)?;
         nat::advertise_media(&mut config).await;
         data_folder::prepare(&config.data_dir)?;
@@ -111,6 +113,9 @@ impl Node {
         }
         if let Some(gateway) = &parts.gateway {
             server = server.with_https_on(gateway.https());
+        }
+        if let Some(ports) = sip_ports {
+            parts.start_telephone(&mut tasks, &server, ports)?;
         }
         parts.start_quality(&mut tasks, &server);
         parts.start_health_monitor(&mut tasks, &server);

@@ -44,7 +44,7 @@ mod echo;
 pub use histogram::Histogram;
 pub use options::Options;
 pub use participant::{JoinError, Participant, WaitError};
-pub use peer::{Command, Input, Output, Peer, PeerError, PeerOptions};
+pub use peer::{Command, Input, Output, Peer, PeerError, PeerOptions, audio_config};
 pub use report::{
     Ended, Move, Network, Published, Report, Segment, SenderReport, SlotKind, SlotReport, SlotStats, Stall, Times,
 };

@@ -385,6 +385,13 @@ pub struct PeerError {
     pub problem: String,
 }
 
+/// The configuration of a PeerConnection that has only audio. Such connections are cheap to create, since they share
+/// their DTLS settings.
+#[must_use]
+pub fn audio_config() -> RtcConfig {
+    config(&[])
+}
+
 /// The configuration of every peer's PeerConnection.
 pub(crate) fn config(codecs: &[Codec]) -> RtcConfig {
     let mut config = Rtc::builder()

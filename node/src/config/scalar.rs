@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use plenary_input::text::is_zero_width;
 
-use super::sections::{network, tls};
+use super::sections::{network, telephone, tls};
 use super::text::trimmed;
 
 /// Default ports, for addresses that are written without one.
-const PORTS: [(&str, u16); 9] = [
+const PORTS: [(&str, u16); 11] = [
     ("http.listen", network::DEFAULT_HTTP_PORT),
     ("http.socket_io_listen", network::SOCKET_IO_PORT),
     ("http.metrics_listen", network::METRICS_PORT),
@@ -19,6 +19,8 @@ const PORTS: [(&str, u16); 9] = [
     ("media_link.listen", network::MEDIA_LINK_PORT),
     ("media.listen", network::MEDIA_PORT),
     ("media.tcp", network::MEDIA_PORT),
+    ("telephone.listen", telephone::SIP_PORT),
+    ("telephone.tls_listen", telephone::SIP_TLS_PORT),
 ];
 
 /// Units of time and their length in milliseconds.

@@ -12,6 +12,7 @@ pub(super) mod quotas;
 pub(super) mod roles;
 pub(super) mod saml;
 pub(super) mod storage;
+pub(super) mod telephone;
 pub(super) mod tls;
 
 use serde::{Deserialize, Serialize};

@@ -77,6 +77,7 @@ impl Config {
             recording.wait_seconds,
             streaming.cdn_url => config.streaming.cdn_base().unwrap_or_default(),
             streaming.tenant_streams,
+            telephone.trunks,
             speech.model,
             speech.threads,
             transcription.enabled,

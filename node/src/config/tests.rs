@@ -2,7 +2,7 @@
 
 use super::*;
 
-pub(super) fn load(text: &str) -> Result<Config, String> {
+pub(crate) fn load(text: &str) -> Result<Config, String> {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("plenary.toml");
     std::fs::write(&path, text).expect("the file is written");

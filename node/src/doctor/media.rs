@@ -134,7 +134,7 @@ impl Doctor {
 
     /// Has another node send the probes, or else sends them itself. Returns that node, and the ids of unsent probes.
     /// The first `skipped` candidates are asked last.
-    async fn have_sent(&self, probes: &[Probe], skipped: usize) -> (Option<NodeId>, Vec<u64>) {
+    pub(super) async fn have_sent(&self, probes: &[Probe], skipped: usize) -> (Option<NodeId>, Vec<u64>) {
         let silent = self.control.peers().into_iter().filter(|peer| peer.silence.is_some());
         let silent: Vec<NodeId> = silent.map(|peer| peer.node).collect();
         let mut others = self.others();

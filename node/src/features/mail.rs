@@ -161,7 +161,7 @@ impl Mailer {
             delivery: Delivery::new(server),
             pause: None,
             follows: false,
-            telephone_numbers: Vec::new(),
+            telephone_numbers: super::telephone::settings::numbers(&config.telephone),
             sender: sender(&config.mail).map_err(|problem| anyhow::anyhow!("`mail.from` {problem}"))?,
             tokens,
             codes,

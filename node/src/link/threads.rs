@@ -27,6 +27,11 @@ impl LinkThreads {
         Self::named("control", 2)
     }
 
+    /// Starts the threads of telephone calls, which decode and encode sound, and may need every core for it.
+    pub(crate) fn for_calls() -> io::Result<Self> {
+        Self::named("telephone", std::thread::available_parallelism().map_or(1, NonZero::get))
+    }
+
     pub(crate) fn handle(&self) -> &Handle {
         self.0.as_ref().expect("only `drop` takes it").handle()
     }

@@ -19,7 +19,7 @@ use crate::features::model_status::ModelStatus;
 use crate::features::office::LibreOffice;
 use crate::features::platforms::PlatformClient;
 use crate::features::quality::explain::relays::ClusterRelays;
-use crate::features::{accounts, mail};
+use crate::features::{accounts, mail, telephone};
 use crate::link::StreamKind;
 use crate::storage::ObjectStorage;
 use crate::telemetry::Exporter;
@@ -141,6 +141,7 @@ fn settings(config: &Config, defaults: Settings) -> anyhow::Result<Settings> {
         converter: Some(Arc::new(LibreOffice::new(config.storage_parent().join("conversions")))),
         cdn_url: config.streaming.cdn_base(),
         tenant_streams: if config.streaming.tenant_streams == 0 { u32::MAX } else { config.streaming.tenant_streams },
+        telephone_numbers: telephone::settings::numbers(&config.telephone),
         speech_recognition: !config.speech.model.is_empty(),
         transcribes: config.transcription.enabled,
         summarises: !config.summary.url.is_empty(),

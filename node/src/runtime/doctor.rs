@@ -27,6 +27,7 @@ impl Parts {
             certificates: self.certificates.clone(),
             storage: Arc::clone(&self.peer_requests.storage),
             speech_model: self.peer_requests.speech_model.clone(),
+            telephone: Arc::clone(&self.peer_requests.telephone),
             has_services: AtomicBool::new(false),
         });
         self.peer_requests.doctor.get_or_init(|| Arc::clone(&doctor));

@@ -117,6 +117,7 @@ impl Parts {
             inheritance: Arc::new(inheritance),
             doctor: OnceLock::new(),
             speech_model: Default::default(),
+            telephone: Arc::default(),
             locator: Arc::new(Locator {
                 directory: Arc::clone(&raft),
                 control: Arc::clone(&control_link),

@@ -46,6 +46,7 @@ pub(super) struct PeerRequests {
     /// Empty until the admin socket is open.
     pub(super) doctor: OnceLock<Arc<Doctor>>,
     pub(super) speech_model: SharedModelStatus,
+    pub(super) telephone: Arc<crate::features::telephone::status::Status>,
     pub(super) locator: Arc<Locator>,
     pub(super) bootstrap: Option<Responder>,
     pub(super) loads: Loads,

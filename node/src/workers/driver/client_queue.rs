@@ -55,6 +55,10 @@ impl QueuedTrains {
         self.trains.recv().await.inspect(|(_, train)| self.release(train))
     }
 
+    pub(crate) fn try_next(&mut self) -> Option<(SocketAddr, Train)> {
+        self.trains.try_recv().ok().inspect(|(_, train)| self.release(train))
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.trains.is_empty()
     }

@@ -25,13 +25,13 @@ pub struct Fence {
 
 impl Fence {
     /// Closes the fence if `now` is too long after `due`.
-    pub(super) fn check(&self, due: Instant, now: Instant) {
+    pub(crate) fn check(&self, due: Instant, now: Instant) {
         if now.saturating_duration_since(due) > MAX_LATENESS && !self.is_closed.swap(true, Ordering::AcqRel) {
             self.closed.notify_one();
         }
     }
 
-    pub(super) fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.is_closed.load(Ordering::Acquire)
     }
 

@@ -93,7 +93,7 @@ impl Reachability {
     }
 
     /// Whether a datagram is an expected probe. If so, records that it has arrived.
-    pub(super) fn take_probe(&self, datagram: &[u8]) -> bool {
+    pub(crate) fn take_probe(&self, datagram: &[u8]) -> bool {
         let id = datagram.get(8..).and_then(|rest| rest.strip_prefix(&MARK)?.first_chunk());
         let Some(id) = id.map(|id| u64::from_be_bytes(*id)) else { return false };
         self.probes.send_if_modified(|probes| probes.get_mut(&id).map(|arrived| *arrived = true).is_some())
