@@ -23,7 +23,7 @@ ENV PLENARY__DATA_DIR=/var/lib/plenary
 # Kubernetes can verify only a numeric user to be non-root.
 USER 10001:10001
 VOLUME /var/lib/plenary
-EXPOSE 80 443 4500 4510/udp 4511/udp 4520 4520/udp
+EXPOSE 80 443 4500 4510/udp 4511/udp 4520 4520/udp 5060 5060/udp 5061
 HEALTHCHECK --interval=10s --timeout=5s --start-period=1m \
   CMD ["curl", "--fail", "--silent", "--noproxy", "*", "http://127.0.0.1:4500/readyz"]
 # The node drains for `drain_seconds` after this signal, so give it 60 seconds to stop.

@@ -31,6 +31,13 @@ acme:
   # Default: Let's Encrypt.
   directory: ""
 
+# Dial-in. The trunks themselves belong into `config`; see docs/operators/telephone.md.
+telephone:
+  # Declares the SIP ports, so that no pod is scheduled on a host where another pod has them.
+  enabled: false
+  # A Secret whose keys become files in /etc/plenary-telephone, for a trunk's `password_file` and `ca_file`.
+  existingSecret: ""
+
 # The content of plenary.toml. Keep the default ports.
 config: ""
 # Further environment variables, such as PLENARY__MAIL__SMTP from a Secret.

@@ -421,3 +421,21 @@ groups:
         annotations:
           summary: "{{ $value }} webhook(s) of the cluster {{ $labels.job }} accept no events."
           runbook: docs/operators/alerts.md#plenarywebhooksfailing
+
+      - alert: PlenaryTrunkNotRegistered
+        expr: max by (job, trunk) (plenary_telephone_registered) == 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster {{ $labels.job }} is not registered at the telephone trunk {{ $labels.trunk }}."
+          runbook: docs/operators/alerts.md#plenarytrunknotregistered
+
+      - alert: PlenaryTelephoneCallsFailing
+        expr: |
+          sum by (job) (increase(plenary_telephone_one_way_calls_total[15m])) > 2
+          or sum by (job) (increase(plenary_telephone_refused_total{reason!="draining"}[15m])) > 2
+          or sum by (job) (increase(plenary_telephone_ended_total{reason=~"unconfirmed|takeover_failed"}[15m])) > 2
+        labels: { severity: warning }
+        annotations:
+          summary: "Telephone calls to the cluster {{ $labels.job }} are refused, have no sound, or end early."
+          runbook: docs/operators/alerts.md#plenarytelephonecallsfailing

@@ -48,7 +48,11 @@ def scale(replicas: int) -> None:
 
 def install(folder: Path) -> None:
     run("helm", "lint", "--strict", CHART)
-    for values in ("replicas=3", f"domain={DOMAIN},acme.email=ada@example.org,bootstrap.existingSecret=own"):
+    for values in (
+        "replicas=3",
+        f"domain={DOMAIN},acme.email=ada@example.org,bootstrap.existingSecret=own",
+        "telephone.enabled=true,telephone.existingSecret=trunks",
+    ):
         rendered = run("helm", "template", "other", CHART, "--set", values)
         run("kubectl", "create", "--dry-run=server", "--validate=strict", "--filename", "-", stdin=rendered)
     for values, complaint in (

@@ -478,6 +478,26 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryNodeBarred"}', value: 1 }] }
 
+  - name: PlenaryTrunkNotRegistered
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_telephone_registered{job="plenary",instance="a",trunk="campus"}', values: 1x4 0x25 }
+      - { series: 'plenary_telephone_registered{job="plenary",instance="b",trunk="campus"}', values: 0x5 1x10 0x13 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryTrunkNotRegistered"}', value: 1 }] }
+
+  - name: PlenaryTelephoneCallsFailing
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_telephone_refused_total{job="plenary",instance="a",reason="draining"}', values: 0+1x30 }
+      - { series: 'plenary_telephone_one_way_calls_total{job="plenary",instance="a"}', values: 0x9 1x10 1+1x9 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryTelephoneCallsFailing"}', value: 1 }] }
+
   - name: PlenaryWebhooksFailing
     interval: 1m
     input_series:

@@ -2,6 +2,8 @@
 {{- if and (not .Values.domain) (or .Values.nodeDomain .Values.tls.existingSecret) }}
 {{- fail "`nodeDomain` and `tls.existingSecret` need `domain`: set it to the DNS name that all pods share" }}
 {{- end }}
+{{- /* `helm upgrade --reuse-values` has no defaults for values that an earlier chart lacks. */}}
+{{- $telephone := .Values.telephone | default dict }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -116,6 +118,11 @@ spec:
             - { name: https, containerPort: 443 }
             - { name: redirect, containerPort: 80 }
             {{- end }}
+            {{- if $telephone.enabled }}
+            - { name: sip-udp, containerPort: 5060, protocol: UDP }
+            - { name: sip-tcp, containerPort: 5060 }
+            - { name: sip-tls, containerPort: 5061 }
+            {{- end }}
             {{- if .Values.serviceMonitor.enabled }}
             - { name: metrics, containerPort: 4502 }
             {{- end }}
@@ -154,11 +161,17 @@ spec:
             {{- if .Values.tls.existingSecret }}
             - { name: tls, mountPath: /etc/plenary-tls, readOnly: true }
             {{- end }}
+            {{- if $telephone.existingSecret }}
+            - { name: telephone, mountPath: /etc/plenary-telephone, readOnly: true }
+            {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ $name }} } }
         - { name: tmp, emptyDir: {} }
         {{- with .Values.tls.existingSecret }}
         - { name: tls, secret: { secretName: {{ . | quote }} } }
+        {{- end }}
+        {{- with $telephone.existingSecret }}
+        - { name: telephone, secret: { secretName: {{ . | quote }} } }
         {{- end }}
   volumeClaimTemplates:
     - metadata:

@@ -22,6 +22,7 @@ mod recurrence;
 mod relay;
 mod rtcp;
 mod signalling;
+mod sip;
 mod srtp;
 mod time;
 mod turn;
@@ -42,6 +43,7 @@ pub use recurrence::recurrence;
 pub use relay::relay;
 pub use rtcp::rtcp;
 pub use signalling::signalling;
+pub use sip::sip;
 pub use srtp::srtp;
 pub use time::time;
 pub use turn::turn;
@@ -52,7 +54,7 @@ pub use whiteboard::whiteboard;
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets by name.
-pub const TARGETS: [(&str, Target); 19] = [
+pub const TARGETS: [(&str, Target); 20] = [
     ("body", body),
     ("datagrams", datagrams),
     ("livekit", livekit),
@@ -67,6 +69,7 @@ pub const TARGETS: [(&str, Target); 19] = [
     ("relay", relay),
     ("rtcp", rtcp),
     ("signalling", signalling),
+    ("sip", sip),
     ("srtp", srtp),
     ("time", time),
     ("turn", turn),

@@ -19,6 +19,8 @@ const SILENCE: i8 = -60;
 const HANGOVER: u32 = 20;
 /// A timestamp that is further from the time of arrival comes from another clock, as after a transfer at the trunk.
 const MAX_JITTER: Duration = Duration::from_millis(500);
+/// Sound that arrives faster than it is spoken is dropped once it is this far ahead, since encoding it is costly.
+const MAX_AHEAD: Duration = Duration::from_secs(2);
 
 /// 20 ms of Opus.
 #[derive(Debug)]
@@ -53,6 +55,8 @@ pub(crate) struct Microphone {
     /// When the last packet was handled, and the timestamp at its end.
     last: Option<(Instant, u32)>,
     silent_frames: u32,
+    /// When the sound so far would end, if it were played on arrival.
+    ends_at: Option<Instant>,
 }
 
 impl Microphone {
@@ -65,6 +69,12 @@ impl Microphone {
         follows_loss: bool,
     ) -> Vec<Frame> {
         let (rate, ticks) = (codec.rate(), u32::try_from(packet.payload.len()).expect("a datagram is short"));
+        let starts_at = self.ends_at.map_or(now, |at| at.max(now));
+        if starts_at > now + MAX_AHEAD {
+            return Vec::new();
+        }
+        // A tick has 125 µs. The rest allows for a fast clock.
+        self.ends_at = Some(starts_at + Duration::from_micros(120) * ticks);
         let per_tick = rate / CLOCK_RATE;
         let gap = self.gap_before(now, packet.timestamp);
         self.last = Some((now, packet.timestamp.wrapping_add(ticks)));
@@ -195,5 +205,23 @@ mod tests {
             frames.extend(microphone.handle_packet(start + FRAME * number, Codec::Pcmu, &packet, false));
         }
         assert_eq!((frames.len(), frames.last().map(|frame| frame.timestamp)), (24, Some(99 * 960)));
+    }
+
+    #[test]
+    fn any_packets_at_any_rate_give_no_more_sound_than_time_passes() {
+        let (start, mut random) = (start(), crate::random::Random::new([2; 32]));
+        let (mut reordering, mut microphone, mut frames) = (Reordering::default(), Microphone::default(), 0);
+        for number in 0..3_000_u16 {
+            let ([kind, jump, byte], now) = (random.bytes(), start + Duration::from_millis(number.into()));
+            let timestamp = if kind < 128 { random.number() } else { u32::from(number) * 8 };
+            let payload = vec![byte; usize::from(jump) * usize::from(kind % 6)].into();
+            let sequence = number.wrapping_add(u16::from(jump % 4) << (kind % 16));
+            reordering
+                .push(now, RtpPacket { payload_type: 0, ssrc: u32::from(kind / 250), sequence, timestamp, payload });
+            while let Some((packet, follows_loss)) = reordering.pop(now) {
+                frames += microphone.handle_packet(now, Codec::ALL[usize::from(byte % 3)], &packet, follows_loss).len();
+            }
+        }
+        assert!((100..300).contains(&frames), "{frames} frames in three seconds");
     }
 }
