@@ -192,6 +192,8 @@ export {
 export type {
   CreatedInvitation,
   CurrentUser,
+  DialIn,
+  DialInNumber,
   ExternalProcessing,
   ImportColumn,
   ImportedUser,

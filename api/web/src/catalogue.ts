@@ -60,6 +60,7 @@ type OnDemand = typeof import('./features/breakouts/en-live') &
   typeof import('./features/real-time-text/en-live') &
   typeof import('./features/slides/en-live') &
   typeof import('./features/streams/en-live') &
+  typeof import('./features/telephone/en-live') &
   typeof import('./features/webinars/en-live');
 
 /** The export `pollsText` is the group `polls` of a translation. */

@@ -31,7 +31,7 @@
         ...(joined.length === 0 ? [] : [text.call.joined(joined.map((member) => roster.nameOf(member)))]),
         ...(left.length === 0
           ? []
-          : [text.call.othersLeft(left.map((member) => markedName(member.name, member.unverified)))]),
+          : [text.call.othersLeft(left.map((member) => markedName(member.name, member.unverified, member.telephone)))]),
       ];
       timer = sentences.length === 0 ? undefined : setTimeout(report, SHOWN_MS);
     };

@@ -36,6 +36,7 @@ import { QuestionState } from '../features/questions/questions.svelte';
 import { ReactionState } from '../features/reactions/reactions.svelte';
 import { RecordingState } from '../features/recordings/recordings.svelte';
 import { StreamState } from '../features/streams/streams.svelte';
+import { TelephoneState } from '../features/telephone/telephone.svelte';
 import { WebinarState } from '../features/webinars/webinar.svelte';
 import { WhiteboardState } from '../features/whiteboards/whiteboards.svelte';
 import { staySignedIn } from '../rest/activity';
@@ -117,6 +118,7 @@ export class Call {
   readonly notes: NotesState;
   readonly recordings: RecordingState;
   readonly liveStream: StreamState;
+  readonly telephone: TelephoneState;
   readonly captions: CaptionState;
   readonly encryption: EncryptionState;
   readonly meeting: Meeting;
@@ -158,9 +160,6 @@ export class Call {
     this.encryption = encryption;
     encryption.follow(this.meeting);
     this.moderation = new Moderation(this.meeting);
-    this.meeting.on('mute_all', ({ source }) => {
-      if (this.devices.turnOffPaused(source)) this.moderation.muteRequest = { source, muted: true };
-    });
     this.breakouts = new BreakoutState(this.meeting);
     this.whiteboards = new WhiteboardState(this.meeting);
     this.notes = new NotesState(this.meeting);
@@ -171,6 +170,7 @@ export class Call {
       () => void rememberSecret('room', this.meeting.id, api.roomToken),
     );
     this.liveStream = new StreamState(this.meeting);
+    this.telephone = new TelephoneState(this.meeting, api);
     this.captions = new CaptionState(this.meeting, this.notices);
     this.chat = new ChatState(this.meeting, this.notices, {
       isOpen: () => this.openPanel === CHAT,
@@ -334,6 +334,9 @@ export class Call {
       this.openDialog = this.openMenu = undefined;
       // The waiting room has no control for a shared screen, which would reappear with the admission.
       void this.devices.shareScreen(false);
+    });
+    this.meeting.on('mute_all', ({ source }) => {
+      if (this.devices.turnOffPaused(source)) this.moderation.muteRequest = { source, muted: true };
     });
   }
 }

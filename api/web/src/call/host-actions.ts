@@ -81,18 +81,19 @@ export function hostActions(context: Context, member: Member): MenuAction[] {
     run: () => hostControls.mute([member.id]),
   };
   const { groups } = menuText;
+  const isCaller = member.telephone === true;
   return [
     ...inGroup(groups.devices, [
       ...stageActions(context.webinar, member),
       device(context, member, 'microphone', 'mic'),
       ...(member.may_unmute === true && isMuted(member) ? [takeFloor] : []),
-      ...(context.webinar.isInAudience(member) ? [] : [device(context, member, 'camera', 'camera')]),
+      ...(isCaller || context.webinar.isInAudience(member) ? [] : [device(context, member, 'camera', 'camera')]),
       ...(hasTrack(member, 'screen') ? [device(context, member, 'screen', 'screen')] : []),
       ...(member.hand_raised_at === undefined ? [] : [lower]),
     ]),
     ...inGroup(groups.role, [
       { ...renaming(context, member), run: (name: string) => hostControls.rename(member.id, name) },
-      ...(canModerate(member) ? [] : [captioning(context, member)]),
+      ...(isCaller || canModerate(member) ? [] : [captioning(context, member)]),
       ...(isHost && mayDemote ? roles(context, member) : []),
     ]),
     ...(canModerate(member) ? [] : [toWaitingRoom]),
@@ -150,7 +151,9 @@ function roles(context: Context, member: Member): MenuAction[] {
   const isGuest = member.guest === true || member.unverified === true;
   const cannotHost = isGuest && context.permissions.settings.policy?.guests_cannot_host === true;
   const excluded = cannotHost ? ['host', 'co_host'] : member.guest === true ? ['host'] : [];
-  const others = ROLES.filter(({ role }) => role !== member.role && !excluded.includes(role));
+  const fits = (role: RoleName): boolean =>
+    member.telephone === true ? role === 'attendee' : !excluded.includes(role);
+  const others = ROLES.filter(({ role }) => role !== member.role && fits(role));
   return others.map(({ role, icon }) => ({
     name: `make-${role}`,
     label: menuText.makeRole[role],
@@ -164,16 +167,19 @@ function removals(context: Context, member: Member): MenuAction[] {
   const { id, guest } = member;
   const name = context.roster.nameOf(member);
   const hint = guest === true ? menuText.guestsReturn : menuText.blockedStay;
+  const remove: MenuAction = {
+    name: 'remove',
+    label: menuText.remove,
+    icon: 'remove',
+    isSevere: true,
+    question: menuText.removeQuestion(name),
+    hint: menuText.canReturn,
+    run: () => hostControls.remove(id),
+  };
+  // Each call is a new guest, so a block would have no effect.
+  if (member.telephone === true) return [remove];
   return [
-    {
-      name: 'remove',
-      label: menuText.remove,
-      icon: 'remove',
-      isSevere: true,
-      question: menuText.removeQuestion(name),
-      hint: menuText.canReturn,
-      run: () => hostControls.remove(id),
-    },
+    remove,
     {
       name: 'block',
       label: menuText.block,

@@ -26,11 +26,11 @@ export const OPEN: Policy = {
 export const SCHOOL: Policy = {
   ...OPEN,
   roles: [
-    { role: 'student', rights: [] },
-    { role: 'teacher', rights: ['host', 'create_meetings', 'record'] },
+    { role: 'student', rights: ['admit_callers'] },
+    { role: 'teacher', rights: ['host', 'create_meetings', 'admit_callers', 'record'] },
   ],
-  other_roles: [],
-  guests: [],
+  other_roles: ['admit_callers'],
+  guests: ['admit_callers'],
   meeting_defaults: { ...OPEN.meeting_defaults, waiting_room_enabled: true, private_chat: 'hosts' },
   locked: ['private_chat'],
   engagement_scores: false,

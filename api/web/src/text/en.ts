@@ -63,6 +63,8 @@ export const en = {
     hiddenNamePlaceholder: 'Shown to hosts, and with your posts',
     /** The name of a user who doesn't enter a name. */
     guest: 'Guest',
+    /** Marks someone who has joined by telephone. */
+    caller: 'Telephone caller',
   },
 
   prejoin: {

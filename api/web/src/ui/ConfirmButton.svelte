@@ -21,7 +21,8 @@
   let asks = $state(false);
   let opener: HTMLButtonElement | undefined = $state();
 
-  async function stop(): Promise<void> {
+  /** Withdraws the question, and returns the focus to the button. */
+  export async function stop(): Promise<void> {
     asks = false;
     await tick();
     opener?.focus();

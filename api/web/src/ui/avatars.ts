@@ -47,6 +47,8 @@ export function initials(name: string): string {
   const words = plain(name).split(/\s+/u).filter(Boolean);
   const first = words[0];
   if (first === undefined) return '?';
+  // A caller's name is a masked number.
+  if (first === '••••') return '#';
   const last = words.length > 1 ? words.at(-1) : undefined;
   return [first, last]
     .map((word) => (word === undefined ? '' : ([...word][0] ?? '')))

@@ -1,7 +1,16 @@
 // The moderation actions of hosts and co-hosts.
 import type { PermissionName, SourceName } from '../../protocol/messages';
 import type { Method } from '../../rest/api';
-import type { ChatHistory, InvitationLink, InviteeList, PrivateChat, RoleName } from '../../rest/generated';
+import type {
+  ChatHistory,
+  DialIn,
+  InvitationLink,
+  InviteeList,
+  Meeting,
+  MeetingTelephone,
+  PrivateChat,
+  RoleName,
+} from '../../rest/generated';
 import { lifecyclePath, type RehearsalOptions } from '../../rest/rehearsal';
 
 type Rest = (method: Method, path: string, body?: object) => Promise<unknown>;
@@ -141,6 +150,16 @@ export class HostControls {
   /** Revokes that link, and returns the one that replaces it. */
   async revokeInvitationLink(): Promise<InvitationLink> {
     return (await this.rest('DELETE', 'invitation-link')) as InvitationLink;
+  }
+
+  /** Sets whether people can join by telephone. Returns the numbers and the code, if they now can. */
+  async setTelephone(enabled: boolean): Promise<DialIn | undefined> {
+    return ((await this.rest('PATCH', '', { telephone_enabled: enabled })) as Meeting).telephone ?? undefined;
+  }
+
+  /** Replaces the telephone code. Those who have called with the old one stay. */
+  async replaceTelephoneCode(): Promise<DialIn | undefined> {
+    return ((await this.rest('POST', 'telephone/code')) as MeetingTelephone).telephone ?? undefined;
   }
 
   /** Ends the meeting for everyone. */

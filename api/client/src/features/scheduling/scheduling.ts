@@ -30,6 +30,8 @@ export interface MeetingPlan {
   meeting_meta_data?: Record<string, unknown>;
   meeting_password?: string | null;
   guests_allowed?: boolean;
+  /** People can join by telephone. It needs `guests_allowed`, a server with a telephone number, and no `e2ee`. */
+  telephone_enabled?: boolean;
   waiting_room_enabled?: boolean;
   require_host_approval?: boolean;
   /** End-to-end encryption. It can't change while the meeting is live. */
@@ -103,6 +105,11 @@ export class Scheduling {
   /** Revokes that link, and returns the one that replaces it. */
   revokeInvitationLink(meeting: string): Promise<InvitationLink> {
     return this.api.inMeeting(meeting, 'DELETE', 'invitation-link');
+  }
+
+  /** Replaces the code in the meeting's `telephone`. People who were invited by email get the new one. */
+  async replaceTelephoneCode(meeting: string): Promise<void> {
+    await this.api.inMeeting(meeting, 'POST', 'telephone/code');
   }
 
   /** Invites people, and emails those who have not joined before. */

@@ -3,9 +3,9 @@
   import { canModerate } from '@plenary/client';
 
   import GuestMark from '../../features/participants/GuestMark.svelte';
+  import PersonAvatar from '../../features/participants/PersonAvatar.svelte';
   import { isClickerKey } from '../../features/slides/keys';
   import { text } from '../../text';
-  import Avatar from '../../ui/Avatar.svelte';
   import Icon from '../../ui/Icon.svelte';
   import type { IconName } from '../../ui/icons';
   import type { Call } from '../call.svelte';
@@ -57,7 +57,7 @@
       {#if isReceived && call.hasVideo(tile)}
         <FloatingVideo {call} />
       {:else}
-        <Avatar name={tile.name} size="30vmin" />
+        <PersonAvatar person={tile} size="30vmin" />
       {/if}
       <h1 class="flex-row over-video">
         {#if tile.muted}<Icon name="mic-off" size={14} />{/if}

@@ -1,6 +1,11 @@
 <script lang="ts">
-  // The ways to invite others: the meeting's link, its code, and the system's share sheet.
+  // The ways to invite others: the meeting's link, its code, the system's share sheet, and the telephone.
+  import { onMount } from 'svelte';
+
   import EncryptionNote from '../../features/encryption/EncryptionNote.svelte';
+  import DialInDetails from '../../features/telephone/DialInDetails.svelte';
+  import { telephoneText } from '../../features/telephone/en-live';
+  import { loadTexts } from '../../features/telephone/texts';
   import { text } from '../../text';
   import { Copier } from '../../ui/copier.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -10,7 +15,7 @@
 
   let { call }: { call: Call } = $props();
 
-  const { link, meetingName, permissions } = $derived(call);
+  const { link, meetingName, permissions, telephone } = $derived(call);
   const words = text.invitation;
   const copier = new Copier(text.call.copyLinkYourself);
   const canShare = 'share' in navigator;
@@ -20,6 +25,7 @@
     // Try again if the prefetch has failed.
     if (permissions.settings.has_password && !PasswordLink) void passwordLink.load();
   });
+  onMount(() => void telephone.load());
 
   function share(): void {
     // The promise is rejected when the user closes the share sheet.
@@ -53,6 +59,12 @@
       <dd dir="ltr" data-testid="invitation-code">{code}</dd>
     </dl>
   {/if}
+  {#if telephone.dialIn}
+    {#await loadTexts() then}
+      <h3>{telephoneText.title}</h3>
+      <DialInDetails dialIn={telephone.dialIn} />
+    {/await}
+  {/if}
 </div>
 
 <style>
@@ -72,6 +84,13 @@
 
   button {
     flex: 1 0 auto;
+  }
+
+  h3 {
+    margin: 0;
+    padding-top: 0.7rem;
+    border-top: 1px solid var(--line);
+    font-size: 1em;
   }
 
   dl {

@@ -47,7 +47,7 @@
   {:else if call.openPanel === 'breakouts'}
     <BreakoutsPanel {breakouts} {roster} {permissions} whiteboards={call.whiteboards} onentered={showRoom} />
   {:else if call.openPanel === 'host'}
-    <HostPanel {moderation} {permissions} />
+    <HostPanel {moderation} {permissions} telephone={call.telephone} />
   {/if}
 {:else if otherPanels.hasFailed}
   <p role="alert">{text.controls.panelNotLoaded}</p>

@@ -58,12 +58,12 @@
   {#if !webinar.isInAudience(member) && !onfloor}
     {#if sharesScreen}{@render state('screen', peopleText.sharesScreen)}{/if}
     {@render state(muted ? 'mic-off' : 'mic', muted ? peopleText.muted : peopleText.unmuted, muted)}
-    {@render state(
-      hasCamera ? 'camera' : 'camera-off',
-      hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
-      !hasCamera,
-    )}
-  {:else if oninvite && webinar.isInAudience(member) && member.stage === undefined}
+    {#if !member.telephone}{@render state(
+        hasCamera ? 'camera' : 'camera-off',
+        hasCamera ? peopleText.cameraOn : peopleText.cameraOff,
+        !hasCamera,
+      )}{/if}
+  {:else if oninvite && webinar.isInAudience(member) && member.stage === undefined && !member.telephone}
     <IconButton
       icon="up"
       label={webinarText.inviteOf(roster.nameOf(member))}

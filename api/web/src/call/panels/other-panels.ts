@@ -1,6 +1,7 @@
 // The panels. They form one chunk, which is not needed to join a call.
 import { roomPanelText } from '../../features/breakouts/en-live';
 import { pollPanelText } from '../../features/polls/en-live';
+import { telephoneText } from '../../features/telephone/en-live';
 import { webinarText } from '../../features/webinars/en-live';
 import { translateGroups } from '../../ui/live-texts';
 
@@ -16,4 +17,9 @@ export { default as ActivitiesPanel } from './ActivitiesPanel.svelte';
 export { default as PeoplePanel } from './PeoplePanel.svelte';
 
 export const loadTexts = (): Promise<void> =>
-  translateGroups({ pollPanel: pollPanelText, roomPanel: roomPanelText, webinar: webinarText });
+  translateGroups({
+    pollPanel: pollPanelText,
+    roomPanel: roomPanelText,
+    telephone: telephoneText,
+    webinar: webinarText,
+  });

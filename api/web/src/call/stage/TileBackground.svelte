@@ -1,7 +1,7 @@
 <script lang="ts">
   // The bottom layer of a tile: the local camera or screen, or the participant's initials.
   import CameraView from '../../devices/CameraView.svelte';
-  import Avatar from '../../ui/Avatar.svelte';
+  import PersonAvatar from '../../features/participants/PersonAvatar.svelte';
   import type { Rect } from '../../ui/rect';
   import type { Tile } from './tiles';
 
@@ -35,7 +35,7 @@
     <CameraView track={video} isScreen={tile.source === 'screen'} {onratio} />
   {:else if tile.source === 'camera'}
     <span style:margin-bottom="{rect.height < 4 * LABEL_HEIGHT ? LABEL_HEIGHT - 6 : 0}px">
-      <Avatar name={tile.name} size="{size}px" />
+      <PersonAvatar person={tile} size="{size}px" />
     </span>
   {/if}
 </div>

@@ -83,7 +83,7 @@
   class:speaking
   class:touched
   role="group"
-  aria-label={text.tiles.description(markedName(name, tile.unverified && !tile.self), {
+  aria-label={text.tiles.description(markedName(name, tile.unverified && !tile.self, tile.telephone), {
     role: shownRole,
     muted: tile.muted,
     speaking,

@@ -19,6 +19,8 @@ import { RANKS } from './seats';
 export interface Tile {
   /** The participant is a guest. */
   unverified?: boolean | undefined;
+  /** The participant has joined by telephone. */
+  telephone?: boolean | undefined;
   /** The tile's id, which stays the same while the tile exists. */
   key: string;
   participant: string;
@@ -86,8 +88,8 @@ const cameraTiles = new WeakMap<Member, Tile>();
 function cameraTile(member: Member, self: boolean, rank: number): Tile {
   const known = cameraTiles.get(member);
   if (known?.self === self && known.rank === rank) return known;
-  const { id, name, unverified, reconnecting = false } = member;
-  const state = { muted: isMuted(member), reconnecting, rank };
+  const { id, name, unverified, telephone, reconnecting = false } = member;
+  const state = { muted: isMuted(member), reconnecting, rank, telephone };
   const tile: Tile = { key: `${id}/camera`, participant: id, source: 'camera', name, unverified, self, ...state };
   cameraTiles.set(member, tile);
   return tile;

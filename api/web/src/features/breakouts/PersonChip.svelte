@@ -2,9 +2,9 @@
   // A person on the breakout room board. A click, key or touch opens the room menu; a mouse can also drag the chip.
   import type { Member } from '@plenary/client';
 
-  import Avatar from '../../ui/Avatar.svelte';
   import Menu from '../../ui/Menu.svelte';
   import GuestMark from '../participants/GuestMark.svelte';
+  import PersonAvatar from '../participants/PersonAvatar.svelte';
   import type { Roster } from '../participants/roster.svelte';
   import { breakoutsText } from './en';
   import { roomPanelText } from './en-live';
@@ -112,7 +112,7 @@
     onpointercancel={stop}
     {onclick}
   >
-    <Avatar name={member.name} size="1.5rem" /><span class="truncate" dir="auto">{name}</span>
+    <PersonAvatar person={member} size="1.5rem" /><span class="truncate" dir="auto">{name}</span>
     <GuestMark person={member} />
   </button>
   {#if isOpen}

@@ -56,7 +56,9 @@
     void roster.isPartial; // Search again when the rest of the roster arrives.
     // Untracked: if people joining or leaving reordered the list, Enter could select the wrong person.
     return untrack(() => {
-      const others = [...roster.participants.values()].filter(({ id }) => id !== roster.selfId);
+      const others = [...roster.participants.values()].filter(
+        ({ id, telephone }) => id !== roster.selfId && !telephone,
+      );
       const everyone = canModerate(roster.self) ? [{ id: EVERYONE, name: EVERYONE }] : [];
       return matchingPeople(mention.typed, others, everyone, (member) => roster.unmarkedNameOf(member));
     });

@@ -6,13 +6,21 @@
   import { Requests } from '../../rest/requests.svelte';
   import Icon from '../../ui/Icon.svelte';
   import Switch from '../../ui/Switch.svelte';
+  import type { TelephoneState } from '../telephone/telephone.svelte';
+  import TelephoneControls from '../telephone/TelephoneControls.svelte';
   import { everyoneText as words } from './en';
   import type { Moderation } from './moderation.svelte';
   import type { Permissions } from './permissions.svelte';
   import PermissionSwitches from './PermissionSwitches.svelte';
   import { PERMISSIONS } from './presets';
 
-  let { moderation, permissions }: { moderation: Moderation; permissions: Permissions } = $props();
+  interface Props {
+    moderation: Moderation;
+    permissions: Permissions;
+    telephone: TelephoneState;
+  }
+
+  let { moderation, permissions, telephone }: Props = $props();
 
   const requests = new Requests((error) => {
     const { status, code } = error as Partial<ApiError>;
@@ -127,6 +135,7 @@
       />
     </label>
   {/if}
+  {#if permissions.isRegularHost}<TelephoneControls {telephone} {run} />{/if}
 </section>
 <section role="group" aria-labelledby="host-permissions">
   <h3 class="panel-hint" id="host-permissions">{words.attendeesCan}</h3>

@@ -32,7 +32,8 @@ export function denialOf(ability: Ability, settings: MeetingSettings, member: Me
   return isPermitted(ability, settings, member) ? undefined : permissionsText.denied[ability];
 }
 
-/** Whether two participants may exchange private messages. */
+/** Whether two participants may exchange private messages. A caller can't read any. */
 export function allowsPrivateChat(settings: MeetingSettings, one: Member | undefined, other: Member): boolean {
+  if (other.telephone === true) return false;
   return settings.private_chat_limited !== true || canModerate(one) || canModerate(other);
 }

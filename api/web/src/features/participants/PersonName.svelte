@@ -3,10 +3,10 @@
   import type { Member } from '@plenary/client';
 
   import { text } from '../../text';
-  import Avatar from '../../ui/Avatar.svelte';
   import { isAway } from './away';
   import { peopleText } from './en';
   import GuestMark from './GuestMark.svelte';
+  import PersonAvatar from './PersonAvatar.svelte';
   import type { Roster } from './roster.svelte';
 
   /** `note` is added to the status. */
@@ -25,7 +25,7 @@
   );
 </script>
 
-<Avatar name={member.name} />
+<PersonAvatar person={member} />
 <span class="who flex-fill">
   <span class="line flex-row">
     <span class="name truncate" title={name} data-testid="person-name"><bdi>{name}</bdi></span>

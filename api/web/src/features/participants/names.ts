@@ -5,6 +5,8 @@ export interface Named {
   name: string;
   /** The person is a guest. */
   unverified?: boolean | undefined;
+  /** The person has joined by telephone. */
+  telephone?: boolean | undefined;
 }
 
 export interface NumberedName {

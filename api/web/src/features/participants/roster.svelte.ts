@@ -77,9 +77,9 @@ export class Roster {
     return this.#earlierPart?.has(id) !== false || Date.now() + this.#clockOffsetMs - Date.parse(changedAt) < RECENT_MS;
   }
 
-  /** A person's name for use in a text, which also says whether they are a guest. */
+  /** A person's name for use in a text, which also says whether they are a guest or a caller. */
   nameOf(person: Named): string {
-    return markedName(this.unmarkedNameOf(person), person.unverified);
+    return markedName(this.unmarkedNameOf(person), person.unverified, person.telephone);
   }
 
   /** The name of someone in the room. Those whom a partial roster leaves out get a placeholder. */

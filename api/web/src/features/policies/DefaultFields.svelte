@@ -5,12 +5,12 @@
   import Card from '../../portal/Card.svelte';
   import { everyoneText } from '../moderation/en';
   import { highestLimit } from '../moderation/limit';
-  import { withLimit } from './draft';
+  import { withLimit, withTelephone } from './draft';
   import { policiesText } from './en-portal';
   import Lock from './Lock.svelte';
   import { labelOf, SETTINGS, VALUES } from './settings';
 
-  let { policy = $bindable() }: { policy: Policy } = $props();
+  let { policy = $bindable(), hasTelephone }: { policy: Policy; hasTelephone: boolean } = $props();
 
   const words = policiesText.meetings;
 </script>
@@ -48,6 +48,21 @@
       </label>
       <Lock bind:policy setting="max_participants" name={everyoneText.limit} />
     </div>
+    {#if hasTelephone}
+      <label class="field">
+        <span>{words.telephone.name}</span>
+        <select
+          data-testid="default-telephone_enabled"
+          bind:value={
+            () => policy.meeting_defaults.telephone_enabled === true,
+            (isEnabled) => (policy.meeting_defaults = withTelephone(policy.meeting_defaults, isEnabled))
+          }
+        >
+          <option value={false}>{words.telephone.off}</option>
+          <option value={true}>{words.telephone.on}</option>
+        </select>
+      </label>
+    {/if}
   </div>
 </Card>
 

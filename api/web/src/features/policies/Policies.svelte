@@ -13,5 +13,9 @@
 
 <PageHeader title={policiesText.title} description={policiesText.description} />
 <Loaded promise={readPolicy(session.api)}>
-  {#snippet children(details)}<PolicyForm api={session.api} {details} />{/snippet}
+  {#snippet children(details)}<PolicyForm
+      api={session.api}
+      {details}
+      hasTelephone={session.me.has_telephone === true}
+    />{/snippet}
 </Loaded>

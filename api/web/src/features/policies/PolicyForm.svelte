@@ -27,7 +27,7 @@
   import ReviewDialog from './ReviewDialog.svelte';
   import RoleFields from './RoleFields.svelte';
 
-  let { api, details }: { api: Api; details: TaggedPolicy } = $props();
+  let { api, details, hasTelephone }: { api: Api; details: TaggedPolicy; hasTelephone: boolean } = $props();
 
   // The form starts from the policy as it was when the page opened.
   // svelte-ignore state_referenced_locally
@@ -93,8 +93,8 @@
   }}
 >
   <PresetChoice preset={presetOf(policy, presets)} onchoose={choose} />
-  <RoleFields bind:policy {knownRoles} />
-  <DefaultFields bind:policy />
+  <RoleFields bind:policy {knownRoles} {hasTelephone} />
+  <DefaultFields bind:policy {hasTelephone} />
   <AttendeeDefaults bind:policy />
   <RetentionFields bind:policy {limits} />
   <PrivacyFields bind:policy />

@@ -8,7 +8,13 @@
   import { domainsIn, faultOfRole, RIGHTS, withRight } from './draft';
   import { policiesText } from './en-portal';
 
-  let { policy = $bindable(), knownRoles }: { policy: Policy; knownRoles: PolicyDetails['known_roles'] } = $props();
+  interface Props {
+    policy: Policy;
+    knownRoles: PolicyDetails['known_roles'];
+    hasTelephone: boolean;
+  }
+
+  let { policy = $bindable(), knownRoles, hasTelephone }: Props = $props();
 
   interface Row {
     key: string;
@@ -24,6 +30,7 @@
   const NAMED_MAX = 5;
   const words = policiesText.rights;
   const id = $props.id();
+  const shown = $derived(RIGHTS.filter((right) => hasTelephone || right !== 'admit_callers'));
 
   let typed = $state('');
   let fault = $state('');
@@ -69,7 +76,7 @@
         <IconButton icon="delete" size={18} look="hover-fill" label={words.remove(name)} onclick={remove} />
       {/if}
     </div>
-    {#each RIGHTS as right (right)}
+    {#each shown as right (right)}
       <label class="control-label">
         <input
           type="checkbox"
@@ -84,10 +91,10 @@
 {/snippet}
 
 <Card title={words.title} description={words.description}>
-  <div class="matrix" style:--rights={RIGHTS.length}>
+  <div class="matrix" style:--rights={shown.length}>
     <div class="row headings quiet" aria-hidden="true">
       <span></span>
-      {#each RIGHTS as right (right)}<span>{words.names[right]}</span>{/each}
+      {#each shown as right (right)}<span>{words.names[right]}</span>{/each}
     </div>
     {#each listed as entry (entry.role)}
       {@render row({

@@ -16,7 +16,7 @@ it('recognises a preset in any order, and with any domains and retention', () =>
   const { presets } = detailsOf(OPEN);
   const own = { ...SCHOOL, roles: [...SCHOOL.roles].reverse(), domains: ['x.org'], retention: keeping(7).retention };
   expect(presetOf(own, presets)).toBe('school');
-  expect(presetOf({ ...own, guests: ['host'] }, presets)).toBeUndefined();
+  expect(presetOf({ ...own, guests: ['host', 'admit_callers'] }, presets)).toBeUndefined();
 });
 
 it.each([

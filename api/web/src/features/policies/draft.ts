@@ -11,6 +11,7 @@ export const RIGHTS: readonly Right[] = [
   'personal_room',
   'invite_outsiders',
   'admit_guests',
+  'admit_callers',
   'record',
   'share_publicly',
   'encrypt',
@@ -24,16 +25,21 @@ export type Preset = (typeof PRESETS)[number];
 
 const NEED_HOST: readonly Right[] = ['create_meetings', 'personal_room'];
 
+/** The rights that a policy denies by name, or by leaving them out of a complete list. */
+const OF_ACCOUNTS: readonly Right[] = ['search_users', 'erase_self', 'rename_self'];
+
+/** The rights that a policy denies only by name. The server's lists never have them. */
+const UNLISTED: readonly Right[] = ['admit_callers'];
+
 /** The rights that everyone has unless they are denied. */
-const OPT_OUT: readonly Right[] = ['search_users', 'erase_self', 'rename_self'];
+const OPT_OUT = [...OF_ACCOUNTS, ...UNLISTED];
 
 /** The same rules with all rights in the lists, which is the form that the page edits. */
 export function explicit({ denied_rights: denials, ...policy }: Policy): Policy {
   const granted = (listed: readonly Right[], denied: readonly Right[] = []): Right[] => {
-    const isComplete = policy.lists_account_rights && (!denials || OPT_OUT.some((one) => listed.includes(one)));
-    return RIGHTS.filter(
-      (one) => listed.includes(one) || (OPT_OUT.includes(one) && !isComplete && !denied.includes(one)),
-    );
+    const isComplete = policy.lists_account_rights && (!denials || OF_ACCOUNTS.some((one) => listed.includes(one)));
+    const implied = isComplete ? UNLISTED : OPT_OUT;
+    return RIGHTS.filter((one) => listed.includes(one) || (implied.includes(one) && !denied.includes(one)));
   };
   return {
     ...policy,
@@ -47,9 +53,12 @@ export function explicit({ denied_rights: denials, ...policy }: Policy): Policy 
 /** Names what an `explicit` policy denies, so that programs which don't know these rights can edit it afterwards. */
 export function withDenials(policy: Policy): Policy {
   const missing = (listed: readonly Right[]): Right[] => OPT_OUT.filter((one) => !listed.includes(one));
+  const listable = (rights: readonly Right[]): Right[] => rights.filter((one) => !UNLISTED.includes(one));
   return {
     ...policy,
-    roles: policy.roles.map((one) => ({ ...one, denied_rights: missing(one.rights) })),
+    roles: policy.roles.map(({ role, rights }) => ({ role, rights: listable(rights), denied_rights: missing(rights) })),
+    other_roles: listable(policy.other_roles),
+    guests: listable(policy.guests),
     denied_rights: { other_roles: missing(policy.other_roles), guests: missing(policy.guests) },
   };
 }
@@ -86,6 +95,10 @@ export function withLimit(defaults: MeetingDefaults, limit: number | null): Meet
   return withField(defaults, 'max_participants', limit);
 }
 
+export function withTelephone(defaults: MeetingDefaults, isEnabled: boolean): MeetingDefaults {
+  return withField(defaults, 'telephone_enabled', isEnabled || null);
+}
+
 /** `null` removes the field. */
 function withField(defaults: MeetingDefaults, name: keyof MeetingDefaults, value: unknown): MeetingDefaults {
   const fields = Object.entries({ ...defaults, [name]: value }).filter(([, one]) => one !== null);
@@ -114,7 +127,7 @@ export function shortensRetention(policy: Policy, before: Policy): boolean {
 }
 
 /** The rights whose loss changes existing meetings and links for good. */
-const LASTING: readonly Right[] = ['host', 'admit_guests', 'record', 'share_publicly', 'stream'];
+const LASTING: readonly Right[] = ['host', 'admit_guests', 'admit_callers', 'record', 'share_publicly', 'stream'];
 
 export interface Loss {
   who: PolicyDetails['known_roles'][number] | 'others' | 'guests';

@@ -38,6 +38,7 @@ export const policiesText = translated('policies', {
       personal_room: 'Have a personal room',
       invite_outsiders: 'Invite outsiders',
       admit_guests: 'Admit guests',
+      admit_callers: 'Admit telephone callers',
       record: 'Record',
       stream: 'Stream live',
       share_publicly: 'Share recordings publicly',
@@ -70,6 +71,7 @@ export const policiesText = translated('policies', {
     limitByKind: 'Depends on the type of meeting',
     lock: 'Lock',
     lockOf: (setting: string) => `Lock: ${setting}`,
+    telephone: { name: 'Joining by telephone', on: 'Allowed', off: 'Off until a host allows it' },
     settings: {
       guests_allowed: { name: 'Guests', values: { true: 'Can join with the link', false: 'Can’t join' } },
       waiting_room_enabled: { name: 'Waiting room', values: { true: 'On', false: 'Off' } },

@@ -1,4 +1,4 @@
-import type { Policy } from '@plenary/client';
+import type { CurrentUser, Policy } from '@plenary/client';
 import { render, screen } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
@@ -14,10 +14,10 @@ const PREVIEW = 'GET /api/retention/preview';
 
 const isChecked = (testid: string) => screen.getByTestId<HTMLInputElement>(testid).checked;
 
-async function open(policy: Policy, saved = policy): Promise<void> {
+async function open(policy: Policy, saved = policy, me: Partial<CurrentUser> = {}): Promise<void> {
   server.respond('GET /api/policy', detailsOf(policy), { etag: '"1"' });
   server.respond(SAVE, detailsOf(saved), { etag: '"2"' });
-  render(Policies, { session: signedIn() });
+  render(Policies, { session: signedIn(me) });
   await screen.findByTestId('policy-form');
 }
 
@@ -49,8 +49,8 @@ it('saves changed rights, defaults, locks and switches', async () => {
   expect(await server.received(SAVE)).toEqual(
     withDenials({
       ...SCHOOL,
-      roles: [...SCHOOL.roles.slice(1), { role: 'parent', rights: ['host', 'personal_room'] }],
-      guests: ['host'],
+      roles: [...SCHOOL.roles.slice(1), { role: 'parent', rights: ['host', 'personal_room', 'admit_callers'] }],
+      guests: ['host', 'admit_callers'],
       domains: ['x.org'],
       meeting_defaults: { ...SCHOOL.meeting_defaults, guests_allowed: false },
       locked: ['guests_allowed', 'private_chat'],
@@ -58,6 +58,28 @@ it('saves changed rights, defaults, locks and switches', async () => {
       idle_minutes: 30,
     }),
   );
+});
+
+it('denies callers by name, and sets their default', async () => {
+  const stored = withDenials(OPEN);
+  await open(stored, stored, { has_telephone: true });
+  expect(isChecked('right-others-admit_callers')).toBe(true);
+  await fill({ 'default-telephone_enabled': 'true' });
+  await click('right-guests-admit_callers', 'save-policy', 'confirm-policy');
+  expect(await server.received(SAVE)).toEqual({
+    ...stored,
+    denied_rights: { other_roles: [], guests: ['admit_callers'] },
+    meeting_defaults: { ...OPEN.meeting_defaults, telephone_enabled: true },
+  });
+});
+
+it('hides and keeps the rules for callers if the server has no number', async () => {
+  const meeting_defaults = { ...OPEN.meeting_defaults, telephone_enabled: true };
+  const stored = withDenials({ ...OPEN, guests: ['host', 'search_users'], meeting_defaults });
+  await open(stored);
+  expect(['right-guests-admit_callers', 'default-telephone_enabled'].flatMap((id) => textsOf(id))).toEqual([]);
+  await click('save-policy');
+  expect(await server.received(SAVE)).toEqual(stored);
 });
 
 it('shows the rights that a policy does not deny, and denies one by name', async () => {

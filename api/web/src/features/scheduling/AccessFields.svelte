@@ -8,8 +8,10 @@
   import { policiesText } from '../policies/en-portal';
   import LimitedSelect from '../policies/LimitedSelect.svelte';
   import { permits } from '../policies/settings';
+  import TelephoneSwitch from '../telephone/TelephoneSwitch.svelte';
+  import { loadTexts } from '../telephone/texts';
   import { schedulingText } from './en-portal';
-  import type { Form } from './form';
+  import { type Form, telephoneObstacle } from './form';
   import { ceilingOf } from './kinds';
 
   let {
@@ -32,6 +34,14 @@
       isPermitted: permits(policy, 'waiting_room_enabled', value !== 'off'),
     })),
   );
+  /** Turning callers off needs no right. */
+  const hadCallers = form.telephone === true;
+  const obstacle = $derived(hadCallers || hasRight(policy, 'admit_callers') ? telephoneObstacle(form) : 'policy');
+
+  function allowTelephone(on: boolean): Promise<boolean> {
+    form.telephone = on;
+    return Promise.resolve(true);
+  }
 
   function removePassword(on: boolean): Promise<boolean> {
     form.removesPassword = on;
@@ -93,6 +103,9 @@
       />
     {/if}
   </div>
+  {#if form.telephone !== undefined}
+    {#await loadTexts() then}<TelephoneSwitch on={form.telephone} {obstacle} onchange={allowTelephone} />{/await}
+  {/if}
 </Card>
 
 <style>

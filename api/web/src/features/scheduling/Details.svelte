@@ -4,6 +4,7 @@
 
   import Loaded from '../../portal/Loaded.svelte';
   import Portal from '../../portal/Portal.svelte';
+  import { loadTexts } from '../telephone/texts';
   import { schedulingText } from './en-portal';
   import { Details } from './meeting-details.svelte';
   import MeetingDetails from './MeetingDetails.svelte';
@@ -13,8 +14,9 @@
 
 <Portal section="home" title={schedulingText.details.title}>
   {#snippet children({ api, me })}
-    <Loaded promise={Details.open(new Scheduling(api), meeting, { mayHost: hasRight(me.policy, 'host') })}>
-      {#snippet children(details)}<MeetingDetails {api} {details} sendsMail={me.sends_mail} />{/snippet}
+    {@const opened = Details.open(new Scheduling(api), meeting, { mayHost: hasRight(me.policy, 'host') })}
+    <Loaded promise={Promise.all([opened, me.has_telephone && loadTexts()])}>
+      {#snippet children([details])}<MeetingDetails {api} {details} sendsMail={me.sends_mail} />{/snippet}
     </Loaded>
   {/snippet}
 </Portal>

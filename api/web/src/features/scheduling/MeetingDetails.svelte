@@ -20,6 +20,8 @@
   import Materials from '../preparation/Materials.svelte';
   import { Prepared } from '../preparation/prepared.svelte';
   import Registrations from '../registrations/Registrations.svelte';
+  import DialInDetails from '../telephone/DialInDetails.svelte';
+  import { telephoneText } from '../telephone/en-live';
   import AddToCalendar from './AddToCalendar.svelte';
   import CancelMeeting from './CancelMeeting.svelte';
   import { schedulingText } from './en-portal';
@@ -83,6 +85,7 @@
 
   const endMeeting = (): Promise<void> => details.change(api.endMeeting(meeting.id, { keepScheduled: true }));
   const reopen = (): Promise<void> => details.change(details.scheduling.reopen(meeting.id));
+  const replaceCode = (): Promise<void> => details.change(details.scheduling.replaceTelephoneCode(meeting.id));
 </script>
 
 {#snippet fact(name: string, value: string | undefined, testid?: string)}
@@ -191,6 +194,11 @@
           />{/if}
       {/if}
     </Card>
+    {#if meeting.telephone}
+      <Card title={telephoneText.title}>
+        <DialInDetails dialIn={meeting.telephone} onreplace={details.canEdit ? replaceCode : undefined} />
+      </Card>
+    {/if}
     {#if meeting.e2ee && !hasEnded}
       <SecretCard meeting={meeting.id} code={meeting.code ?? undefined} isHost={details.canEdit} bind:secret />{/if}
     {#if details.canEdit}<Registrations {api} {meeting} />{/if}

@@ -38,6 +38,8 @@
   const policy = me.policy;
   const initial =
     meeting && list ? formOf(meeting, list.invitees, zone()) : newForm(new Date(), zone(), policy?.meeting_defaults);
+  // svelte-ignore state_referenced_locally
+  initial.telephone = me.has_telephone ? initial.telephone === true : undefined;
   const organizer = $derived(list?.organizer ?? { id: me.user_id, email: me.email });
 
   let form = $state(structuredClone(initial));

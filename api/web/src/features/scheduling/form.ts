@@ -13,6 +13,7 @@ import type {
 import { instantOf, isComplete, wallClock } from '../../portal/wall-clock';
 import { knownZone } from '../../text/time';
 import { deniedIn, kindOf, PERMISSIONS } from '../moderation/presets';
+import { isPlatformRoom, type Obstacle, obstacleOf } from '../telephone/dial-in';
 import { defaultsOf, webinarOf } from './kinds';
 import { type Repeat, repeatOf, ruleOf, type Start } from './repeat';
 
@@ -44,6 +45,9 @@ export interface Form {
   password: string;
   removesPassword: boolean;
   allowsGuests: boolean;
+  /** Whether the host wants callers. Undefined if the server has no telephone number. */
+  telephone: boolean | undefined;
+  isPlatformRoom: boolean;
   waitingRoom: WaitingRoom;
   /** The participant limit; `null` while its field is empty. */
   limit: number | null;
@@ -89,6 +93,8 @@ export function newForm(now: Date, zone: string, defaults = OPEN): Form {
     password: '',
     removesPassword: false,
     allowsGuests: defaults.guests_allowed,
+    telephone: defaults.telephone_enabled,
+    isPlatformRoom: false,
     waitingRoom: defaults.waiting_room_enabled || defaults.guests_allowed ? 'uninvited' : 'off',
     ...defaultsOf(defaults),
     inGroups: { draw: true, share_screen: true },
@@ -144,6 +150,8 @@ export function formOf(meeting: PlannedMeeting, people: Invitee[], readersZone: 
     password: '',
     removesPassword: false,
     allowsGuests: meeting.guests_allowed,
+    telephone: meeting.telephone_enabled,
+    isPlatformRoom: isPlatformRoom(meeting),
     waitingRoom: waitingRoomOf(meeting),
     limit: meeting.max_participants,
     denied: deniedIn(meeting.attendee_permissions),
@@ -166,6 +174,14 @@ export function timesOf({ start, minutes }: Form): { from: Date; to: Date | null
   return { from, to: minutes === null ? null : new Date(from.getTime() + minutes * MINUTE_MS) };
 }
 
+/** The setting that keeps callers out, if any. */
+export function telephoneObstacle({ allowsGuests, isPlatformRoom, e2ee, webinar }: Form): Obstacle | undefined {
+  const needsRegistration = webinar.registration !== 'off';
+  return obstacleOf({ admitsGuests: allowsGuests || isPlatformRoom, isEncrypted: e2ee, needsRegistration });
+}
+
+const admitsCallers = (form: Form): boolean => form.telephone === true && telephoneObstacle(form) === undefined;
+
 export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
   const { repeat, start, people } = form;
   const times = timesOf(form);
@@ -182,6 +198,7 @@ export function planOf(form: Form): MeetingPlan & { meeting_name: string } {
       meeting_password: form.removesPassword ? null : form.password,
     }),
     guests_allowed: form.allowsGuests,
+    ...(form.telephone !== undefined && { telephone_enabled: admitsCallers(form) }),
     waiting_room_enabled: form.waitingRoom !== 'off',
     require_host_approval: form.waitingRoom === 'everyone',
     ...(form.limit !== null && { max_participants: form.limit }),
@@ -208,6 +225,8 @@ export function changesOf(form: Form, before: Form): MeetingPlan {
   if (changes.attendee_permissions)
     changes.attendee_permissions = changedFields(changes.attendee_permissions, old.attendee_permissions);
   if (changes.webinar) changes.webinar = changedFields(changes.webinar, old.webinar);
+  // The meeting may have had the setting on, although an obstacle kept callers out.
+  if (form.telephone !== before.telephone) changes.telephone_enabled = admitsCallers(form);
   return changes;
 }
 

@@ -5,6 +5,7 @@ import { keyIn } from '../../storage/secrets';
 import { zoneName } from '../../portal/zones';
 import { range, zone } from '../../text/time';
 import { encryptionText } from '../encryption/en';
+import { dialInText } from '../telephone/dial-in';
 import { schedulingText as words } from './en-portal';
 import { startOf } from './form';
 import { compact } from './repeat';
@@ -46,6 +47,7 @@ export function invitationText({ meeting, next, organizer, link, password }: Inv
       !hasKey && meeting.e2ee && encryptionText.planned.sentSeparately,
       password === undefined ? unknownPassword : invitation.password(password),
     ],
+    [meeting.telephone && dialInText(meeting.telephone)],
   ]
     .map((lines) => lines.filter(Boolean).join('\n'))
     .filter(Boolean)
@@ -66,7 +68,8 @@ export function calendarLinks(meeting: PlannedMeeting, next: Occurrence, link: s
   // Servers refuse long URLs.
   const description = meeting.meeting_description.slice(0, 500);
   const separately = meeting.e2ee && encryptionText.planned.sentSeparately;
-  const details = [words.invitation.join(link), separately, description].filter(Boolean).join('\n\n');
+  const dialIn = meeting.telephone && dialInText(meeting.telephone);
+  const details = [words.invitation.join(link), separately, dialIn, description].filter(Boolean).join('\n\n');
   const location = meeting.meeting_location || link;
   const hasExceptions = [recurrence?.except ?? [], recurrence?.also ?? []].flat().some((at) => at >= start);
   // `COUNT` would start again with the next occurrence.

@@ -140,6 +140,7 @@ export const call: CallTexts = {
     name: 'اسمك',
     namePlaceholder: 'يظهر لجميع من في الاجتماع',
     guest: 'ضيف',
+    caller: 'متصل عبر الهاتف',
     hiddenNamePlaceholder: 'يظهر للمضيفين ومع مشاركاتك',
   },
   returning: {
@@ -1511,6 +1512,7 @@ export const portal: PortalTexts = {
       'meeting.create': 'إنشاء اجتماع',
       'meeting.update': 'تغيير إعدادات اجتماع',
       'meeting.revoke_link': 'إلغاء رابط دعوة',
+      'meeting.replace_telephone_code': 'استبدال رمز هاتفي',
       'meeting.start': 'بدء اجتماع',
       'meeting.pause': 'إيقاف اجتماع مؤقتًا',
       'meeting.resume': 'استئناف اجتماع',
@@ -2360,6 +2362,7 @@ export const portal: PortalTexts = {
         personal_room: 'امتلاك غرفة شخصية',
         invite_outsiders: 'دعوة أشخاص خارجيين',
         admit_guests: 'قبول الضيوف',
+        admit_callers: 'قبول المتصلين عبر الهاتف',
         record: 'التسجيل',
         stream: 'البث المباشر',
         share_publicly: 'مشاركة التسجيلات علنًا',
@@ -2386,6 +2389,7 @@ export const portal: PortalTexts = {
       description: 'تبدأ الاجتماعات الجديدة بهذه الإعدادات. وإذا قفلت أحدها، فلا يمكن للمضيفين إلا تشديده.',
       lock: 'قفل',
       lockOf: (setting) => `قفل: ${isolate(setting)}`,
+      telephone: { name: 'الانضمام عبر الهاتف', on: 'مسموح به', off: 'متوقف حتى يسمح به المضيف' },
       settings: {
         guests_allowed: { name: 'الضيوف', values: { true: 'يمكنهم الانضمام بالرابط', false: 'لا يمكنهم الانضمام' } },
         waiting_room_enabled: { name: 'غرفة الانتظار', values: { true: 'مفعّلة', false: 'معطّلة' } },
@@ -3696,6 +3700,30 @@ export const live: LiveTexts = {
     mayNotType: 'يمكنك الكتابة عندما يُسمح لك بإلغاء الكتم.',
     notSent: 'لم يتم إنهاء سطرك.',
     typed: (name, words) => `نص من ${isolate(name)}: ${isolate(words)}`,
+  },
+  telephone: {
+    title: 'الانضمام عبر الهاتف',
+    allow: 'السماح بالانضمام عبر الهاتف',
+    allowHint: 'ينضم المتصلون بصفتهم ضيوفًا. إذا كانت للاجتماع كلمة مرور، فيجب أن يقبلهم المضيف.',
+    obstacles: {
+      policy: 'لا تسمح لك مؤسستك بقبول المتصلين عبر الهاتف.',
+      encryption: 'لا يمكن الانضمام عبر الهاتف إلى اجتماع مشفّر تشفيرًا تامًا بين الأطراف.',
+      registration: 'لا يمكن الانضمام عبر الهاتف إلى اجتماع يتطلب التسجيل.',
+      guests: 'ينضم المتصلون بصفتهم ضيوفًا، وهذا الاجتماع لا يقبل الضيوف.',
+    },
+    number: 'الرقم',
+    code: 'الرمز الهاتفي',
+    steps: 'اتصل وأدخل الرمز ثم اضغط #.',
+    keys: 'اضغط \u200e*6 لكتم الصوت أو إلغاء كتمه، واضغط \u200e*9 لرفع يدك أو خفضها.',
+    copy: 'نسخ الرقم والرمز',
+    copied: 'تم النسخ',
+    copyYourself: 'انسخ هذا النص:',
+    replace: 'استبدال الرمز',
+    replaceQuestion: 'سيتوقف الرمز القديم عن العمل. يبقى المتصلون الذين أدخلوه من قبل على الخط.',
+    replaced: 'تم استبدال الرمز.',
+    invitation: {
+      code: (code) => `للانضمام عبر الهاتف، اتصل وأدخل الرمز ${code} ثم اضغط #.`,
+    },
   },
 };
 

@@ -97,6 +97,7 @@ export const call: CallTexts = {
     name: 'Ihr Name',
     namePlaceholder: 'Für alle im Meeting sichtbar',
     guest: 'Gast',
+    caller: 'Per Telefon',
     hiddenNamePlaceholder: 'Sichtbar für Hosts und bei Ihren Beiträgen',
   },
   returning: {
@@ -1575,6 +1576,7 @@ export const portal: PortalTexts = {
       'meeting.create': 'Meeting erstellt',
       'meeting.update': 'Meetingeinstellungen geändert',
       'meeting.revoke_link': 'Einladungslink widerrufen',
+      'meeting.replace_telephone_code': 'Telefoncode ersetzt',
       'meeting.start': 'Meeting gestartet',
       'meeting.pause': 'Meeting pausiert',
       'meeting.resume': 'Meeting fortgesetzt',
@@ -2468,6 +2470,7 @@ export const portal: PortalTexts = {
         personal_room: 'Persönlichen Raum haben',
         invite_outsiders: 'Externe einladen',
         admit_guests: 'Gäste einlassen',
+        admit_callers: 'Anrufende einlassen',
         record: 'Aufzeichnen',
         stream: 'Live streamen',
         share_publicly: 'Aufzeichnungen öffentlich teilen',
@@ -2499,6 +2502,7 @@ export const portal: PortalTexts = {
         'Neue Meetings beginnen mit diesen Einstellungen. Gesperrte Einstellungen können Hosts nur verschärfen.',
       lock: 'Sperren',
       lockOf: (setting) => `Sperren: ${setting}`,
+      telephone: { name: 'Teilnahme per Telefon', on: 'Erlaubt', off: 'Aus, bis ein Host sie erlaubt' },
       settings: {
         guests_allowed: {
           name: 'Gäste',
@@ -3868,6 +3872,30 @@ export const live: LiveTexts = {
     mayNotType: 'Sie können tippen, sobald Sie Ihr Mikrofon einschalten dürfen.',
     notSent: 'Ihre Zeile wurde nicht abgeschlossen.',
     typed: (name, words) => `${name} hat getippt: ${words}`,
+  },
+  telephone: {
+    title: 'Per Telefon teilnehmen',
+    allow: 'Teilnahme per Telefon erlauben',
+    allowHint: 'Anrufende nehmen als Gäste teil. Hat das Meeting ein Passwort, muss ein Host sie einlassen.',
+    obstacles: {
+      policy: 'Ihre Organisation erlaubt Ihnen nicht, Anrufende einzulassen.',
+      encryption: 'Telefone können keinem Ende-zu-Ende-verschlüsselten Meeting beitreten.',
+      registration: 'Anrufende können keinem Meeting beitreten, das eine Anmeldung erfordert.',
+      guests: 'Anrufende nehmen als Gäste teil, und dieses Meeting lässt keine Gäste zu.',
+    },
+    number: 'Nummer',
+    code: 'Telefoncode',
+    steps: 'Rufen Sie an und geben Sie den Code ein, gefolgt von #.',
+    keys: 'Mit *6 schalten Sie Ihr Mikrofon aus oder ein, mit *9 heben oder senken Sie die Hand.',
+    copy: 'Nummer und Code kopieren',
+    copied: 'Kopiert',
+    copyYourself: 'Kopieren Sie diesen Text:',
+    replace: 'Code ersetzen',
+    replaceQuestion: 'Der alte Code gilt dann nicht mehr. Wer ihn schon eingegeben hat, bleibt verbunden.',
+    replaced: 'Der Code wurde ersetzt.',
+    invitation: {
+      code: (code) => `Um per Telefon teilzunehmen, rufen Sie an und geben Sie den Code ${code} ein, gefolgt von #.`,
+    },
   },
 };
 

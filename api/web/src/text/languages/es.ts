@@ -88,6 +88,7 @@ export const call: CallTexts = {
     name: 'Su nombre',
     namePlaceholder: 'Lo verán todos en la reunión',
     guest: 'Visitante',
+    caller: 'Por teléfono',
     hiddenNamePlaceholder: 'Visible para los anfitriones y en sus mensajes',
   },
   returning: {
@@ -1571,6 +1572,7 @@ export const portal: PortalTexts = {
       'meeting.create': 'Creó una reunión',
       'meeting.update': 'Cambió la configuración de una reunión',
       'meeting.revoke_link': 'Revocó un enlace de invitación',
+      'meeting.replace_telephone_code': 'Reemplazó un código telefónico',
       'meeting.start': 'Inició una reunión',
       'meeting.pause': 'Pausó una reunión',
       'meeting.resume': 'Reanudó una reunión',
@@ -2459,6 +2461,7 @@ export const portal: PortalTexts = {
         personal_room: 'Tener una sala personal',
         invite_outsiders: 'Invitar a personas externas',
         admit_guests: 'Admitir visitantes',
+        admit_callers: 'Admitir llamadas telefónicas',
         record: 'Grabar',
         stream: 'Transmitir en directo',
         share_publicly: 'Compartir grabaciones públicamente',
@@ -2491,6 +2494,7 @@ export const portal: PortalTexts = {
         'Las reuniones nuevas empiezan con estos ajustes. Si bloquea uno, los anfitriones solo pueden hacerlo más estricto.',
       lock: 'Bloquear',
       lockOf: (setting) => `Bloquear: ${setting}`,
+      telephone: { name: 'Unirse por teléfono', on: 'Permitido', off: 'Desactivado hasta que un anfitrión lo permita' },
       settings: {
         guests_allowed: {
           name: 'Visitantes',
@@ -3857,6 +3861,30 @@ export const live: LiveTexts = {
     mayNotType: 'Podrá escribir cuando pueda activar el micrófono.',
     notSent: 'No se ha terminado su línea.',
     typed: (name, words) => `${name} ha escrito: ${words}`,
+  },
+  telephone: {
+    title: 'Unirse por teléfono',
+    allow: 'Permitir unirse por teléfono',
+    allowHint: 'Quienes llaman se unen como visitantes. Si la reunión tiene contraseña, un anfitrión debe admitirlos.',
+    obstacles: {
+      policy: 'Su organización no le permite admitir llamadas telefónicas.',
+      encryption: 'No es posible unirse por teléfono a una reunión cifrada de extremo a extremo.',
+      registration: 'No es posible unirse por teléfono a una reunión que requiere inscripción.',
+      guests: 'Quienes llaman se unen como visitantes, y esta reunión no los admite.',
+    },
+    number: 'Número',
+    code: 'Código telefónico',
+    steps: 'Llame e introduzca el código, seguido de #.',
+    keys: 'Pulse *6 para silenciar o activar el micrófono, y *9 para levantar o bajar la mano.',
+    copy: 'Copiar número y código',
+    copied: 'Copiado',
+    copyYourself: 'Copie este texto:',
+    replace: 'Reemplazar código',
+    replaceQuestion: 'El código anterior dejará de funcionar. Quienes ya lo hayan introducido seguirán conectados.',
+    replaced: 'Se reemplazó el código.',
+    invitation: {
+      code: (code) => `Para unirse por teléfono, llame e introduzca el código ${code}, seguido de #.`,
+    },
   },
 };
 

@@ -113,6 +113,7 @@ export const call: CallTexts = {
     name: 'Votre nom',
     namePlaceholder: 'Visible par tous les participants',
     guest: 'Invité',
+    caller: 'Par téléphone',
     hiddenNamePlaceholder: 'Visible des hôtes et dans vos messages',
   },
   returning: {
@@ -1595,6 +1596,7 @@ export const portal: PortalTexts = {
       'meeting.create': 'A créé une réunion',
       'meeting.update': 'A modifié les paramètres d’une réunion',
       'meeting.revoke_link': 'A révoqué un lien d’invitation',
+      'meeting.replace_telephone_code': 'A remplacé un code téléphonique',
       'meeting.start': 'A démarré une réunion',
       'meeting.pause': 'A mis une réunion en pause',
       'meeting.resume': 'A repris une réunion',
@@ -2489,6 +2491,7 @@ export const portal: PortalTexts = {
         personal_room: 'Avoir une salle personnelle',
         invite_outsiders: 'Inviter des personnes externes',
         admit_guests: 'Admettre des invités',
+        admit_callers: 'Admettre des appelants',
         record: 'Enregistrer',
         stream: 'Diffuser en direct',
         share_publicly: 'Partager publiquement des enregistrements',
@@ -2521,6 +2524,11 @@ export const portal: PortalTexts = {
         'Les nouvelles réunions commencent avec ces paramètres. Si vous en verrouillez un, les hôtes ne peuvent que le rendre plus strict.',
       lock: 'Verrouiller',
       lockOf: (setting) => `Verrouiller\u00a0: ${setting}`,
+      telephone: {
+        name: 'Participation par téléphone',
+        on: 'Autorisée',
+        off: 'Désactivée, sauf si un hôte l’autorise',
+      },
       settings: {
         guests_allowed: {
           name: 'Invités',
@@ -3905,6 +3913,31 @@ export const live: LiveTexts = {
     mayNotType: 'Vous pourrez écrire quand vous pourrez activer votre micro.',
     notSent: 'Votre ligne n’a pas été terminée.',
     typed: (name, words) => `${name} a écrit\u00a0: ${words}`,
+  },
+  telephone: {
+    title: 'Participer par téléphone',
+    allow: 'Autoriser la participation par téléphone',
+    allowHint:
+      'Les appelants participent en tant qu’invités. Si la réunion a un mot de passe, un hôte doit les admettre.',
+    obstacles: {
+      policy: 'Votre organisation ne vous permet pas d’admettre des appelants.',
+      encryption: 'Un téléphone ne peut pas rejoindre une réunion chiffrée de bout en bout.',
+      registration: 'Les appelants ne peuvent pas rejoindre une réunion sur inscription.',
+      guests: 'Les appelants participent en tant qu’invités, et cette réunion n’en admet pas.',
+    },
+    number: 'Numéro',
+    code: 'Code téléphonique',
+    steps: 'Appelez et saisissez le code, suivi de #.',
+    keys: 'Tapez *6 pour couper ou réactiver le micro, et *9 pour lever ou baisser la main.',
+    copy: 'Copier le numéro et le code',
+    copied: 'Copié',
+    copyYourself: 'Copiez ce texte\u00a0:',
+    replace: 'Remplacer le code',
+    replaceQuestion: 'L’ancien code ne fonctionnera plus. Les appelants qui l’ont déjà saisi restent en ligne.',
+    replaced: 'Le code a été remplacé.',
+    invitation: {
+      code: (code) => `Pour participer par téléphone, appelez et saisissez le code ${code}, suivi de #.`,
+    },
   },
 };
 

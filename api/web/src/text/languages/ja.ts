@@ -85,6 +85,7 @@ export const call: CallTexts = {
     name: '名前',
     namePlaceholder: '会議の参加者全員に表示されます',
     guest: 'ゲスト',
+    caller: '電話参加者',
     hiddenNamePlaceholder: 'ホストと、あなたの投稿に表示されます',
   },
   returning: {
@@ -1480,6 +1481,7 @@ export const portal: PortalTexts = {
       'meeting.create': '会議を作成',
       'meeting.update': '会議の設定を変更',
       'meeting.revoke_link': '招待リンクを無効化',
+      'meeting.replace_telephone_code': '電話用コードを変更',
       'meeting.start': '会議を開始',
       'meeting.pause': '会議を一時停止',
       'meeting.resume': '会議を再開',
@@ -2335,6 +2337,7 @@ export const portal: PortalTexts = {
         personal_room: 'パーソナルルームを持つ',
         invite_outsiders: '外部の人を招待',
         admit_guests: 'ゲストの参加を許可',
+        admit_callers: '電話での参加を許可',
         record: '録画',
         stream: 'ライブ配信',
         share_publicly: '録画を一般公開',
@@ -2364,6 +2367,7 @@ export const portal: PortalTexts = {
       description: '新しい会議にはこの設定が適用されます。ロックした設定は、ホストはより厳しくする変更しかできません。',
       lock: 'ロック',
       lockOf: (setting) => `ロック：${setting}`,
+      telephone: { name: '電話での参加', on: '許可', off: 'ホストが許可するまでオフ' },
       settings: {
         guests_allowed: { name: 'ゲスト', values: { true: 'リンクで参加可能', false: '参加不可' } },
         waiting_room_enabled: { name: '待機室', values: { true: 'オン', false: 'オフ' } },
@@ -3685,6 +3689,30 @@ export const live: LiveTexts = {
     mayNotType: 'ミュート解除が許可されると入力できます。',
     notSent: '行は確定されませんでした。',
     typed: (name, words) => `${name}の入力：${words}`,
+  },
+  telephone: {
+    title: '電話で参加',
+    allow: '電話での参加を許可',
+    allowHint: '電話参加者はゲストとして参加します。会議にパスワードがある場合は、ホストによる入室許可が必要です。',
+    obstacles: {
+      policy: '組織のポリシーにより、電話での参加を許可できません。',
+      encryption: 'エンドツーエンドで暗号化された会議には電話で参加できません。',
+      registration: '登録が必要な会議には電話で参加できません。',
+      guests: '電話参加者はゲストとして参加しますが、この会議はゲストの参加を許可していません。',
+    },
+    number: '電話番号',
+    code: '電話用コード',
+    steps: '電話をかけ、コードに続けて # を押してください。',
+    keys: '*6 でミュートとミュート解除、*9 で挙手と挙手の取り消しができます。',
+    copy: '番号とコードをコピー',
+    copied: 'コピーしました',
+    copyYourself: 'このテキストをコピーしてください:',
+    replace: 'コードを変更',
+    replaceQuestion: '以前のコードは使用できなくなります。入力済みの電話参加者の通話は続きます。',
+    replaced: 'コードを変更しました。',
+    invitation: {
+      code: (code) => `電話で参加するには、次の番号に電話をかけ、コード ${code} に続けて # を押してください。`,
+    },
   },
 };
 

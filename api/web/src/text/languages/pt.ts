@@ -79,6 +79,7 @@ export const call: CallTexts = {
     name: 'Seu nome',
     namePlaceholder: 'Visível para todos na reunião',
     guest: 'Visitante',
+    caller: 'Por telefone',
     hiddenNamePlaceholder: 'Visível para os anfitriões e nas suas mensagens',
   },
   returning: {
@@ -1560,6 +1561,7 @@ export const portal: PortalTexts = {
       'meeting.create': 'Criou uma reunião',
       'meeting.update': 'Alterou as configurações de uma reunião',
       'meeting.revoke_link': 'Revogou um link de convite',
+      'meeting.replace_telephone_code': 'Substituiu um código de telefone',
       'meeting.start': 'Iniciou uma reunião',
       'meeting.pause': 'Pausou uma reunião',
       'meeting.resume': 'Retomou uma reunião',
@@ -2443,6 +2445,7 @@ export const portal: PortalTexts = {
         personal_room: 'Ter uma sala pessoal',
         invite_outsiders: 'Convidar pessoas externas',
         admit_guests: 'Admitir visitantes',
+        admit_callers: 'Admitir participantes por telefone',
         record: 'Gravar',
         stream: 'Transmitir ao vivo',
         share_publicly: 'Compartilhar gravações publicamente',
@@ -2475,6 +2478,7 @@ export const portal: PortalTexts = {
         'As novas reuniões começam com estas configurações. Se você bloquear uma, os anfitriões só poderão torná-la mais restrita.',
       lock: 'Bloquear',
       lockOf: (setting) => `Bloquear: ${setting}`,
+      telephone: { name: 'Entrada por telefone', on: 'Permitida', off: 'Desativada até que um anfitrião permita' },
       settings: {
         guests_allowed: { name: 'Visitantes', values: { true: 'Podem entrar com o link', false: 'Não podem entrar' } },
         waiting_room_enabled: { name: 'Sala de espera', values: { true: 'Ativada', false: 'Desativada' } },
@@ -3833,6 +3837,30 @@ export const live: LiveTexts = {
     mayNotType: 'Você poderá digitar quando puder ativar o microfone.',
     notSent: 'Sua linha não foi concluída.',
     typed: (name, words) => `${name} digitou: ${words}`,
+  },
+  telephone: {
+    title: 'Entrar por telefone',
+    allow: 'Permitir entrada por telefone',
+    allowHint: 'Quem liga entra como visitante. Se a reunião tiver senha, um anfitrião precisa admitir a pessoa.',
+    obstacles: {
+      policy: 'Sua organização não permite que você admita participantes por telefone.',
+      encryption: 'Não é possível entrar por telefone em uma reunião com criptografia de ponta a ponta.',
+      registration: 'Não é possível entrar por telefone em uma reunião que exige inscrição.',
+      guests: 'Quem liga entra como visitante, e esta reunião não admite visitantes.',
+    },
+    number: 'Número',
+    code: 'Código de telefone',
+    steps: 'Ligue e digite o código, seguido de #.',
+    keys: 'Digite *6 para desativar ou ativar o microfone e *9 para levantar ou abaixar a mão.',
+    copy: 'Copiar número e código',
+    copied: 'Copiado',
+    copyYourself: 'Copie este texto:',
+    replace: 'Substituir código',
+    replaceQuestion: 'O código antigo deixará de funcionar. Quem já o digitou continua na chamada.',
+    replaced: 'O código foi substituído.',
+    invitation: {
+      code: (code) => `Para entrar por telefone, ligue e digite o código ${code}, seguido de #.`,
+    },
   },
 };
 

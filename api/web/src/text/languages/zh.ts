@@ -89,6 +89,7 @@ export const call: CallTexts = {
     name: '您的姓名',
     namePlaceholder: '会议中的所有人都能看到',
     guest: '访客',
+    caller: '电话参会者',
     hiddenNamePlaceholder: '向主持人显示，也会随您的发言显示',
   },
   returning: {
@@ -1423,6 +1424,7 @@ export const portal: PortalTexts = {
       'meeting.create': '创建了会议',
       'meeting.update': '更改了会议设置',
       'meeting.revoke_link': '撤销了邀请链接',
+      'meeting.replace_telephone_code': '更换了电话入会代码',
       'meeting.start': '开始了会议',
       'meeting.pause': '暂停了会议',
       'meeting.resume': '恢复了会议',
@@ -2244,6 +2246,7 @@ export const portal: PortalTexts = {
         personal_room: '拥有个人会议室',
         invite_outsiders: '邀请外部人员',
         admit_guests: '准入访客',
+        admit_callers: '准入电话参会者',
         record: '录制',
         stream: '直播',
         share_publicly: '公开分享录制内容',
@@ -2270,6 +2273,7 @@ export const portal: PortalTexts = {
       description: '新会议将使用这些设置。锁定某项后，主持人只能将其改得更严格。',
       lock: '锁定',
       lockOf: (setting) => `锁定：${setting}`,
+      telephone: { name: '电话入会', on: '允许', off: '关闭，直到主持人允许' },
       settings: {
         guests_allowed: { name: '访客', values: { true: '可通过链接加入', false: '无法加入' } },
         waiting_room_enabled: { name: '等候室', values: { true: '开启', false: '关闭' } },
@@ -3539,6 +3543,30 @@ export const live: LiveTexts = {
     mayNotType: '获准解除静音后即可输入。',
     notSent: '此行未能完成。',
     typed: (name, words) => `${name}输入了：${words}`,
+  },
+  telephone: {
+    title: '通过电话入会',
+    allow: '允许通过电话入会',
+    allowHint: '电话参会者以访客身份加入。如果会议设有密码，则需要主持人准入。',
+    obstacles: {
+      policy: '您所在的组织不允许您准入电话参会者。',
+      encryption: '无法通过电话加入端到端加密的会议。',
+      registration: '无法通过电话加入需要报名的会议。',
+      guests: '电话参会者以访客身份加入，而此会议不允许访客加入。',
+    },
+    number: '电话号码',
+    code: '电话入会代码',
+    steps: '请拨打电话，输入代码，然后按 # 键。',
+    keys: '按 *6 静音或取消静音，按 *9 举手或放下手。',
+    copy: '复制号码和代码',
+    copied: '已复制',
+    copyYourself: '请复制以下文本：',
+    replace: '更换代码',
+    replaceQuestion: '旧代码将失效。已输入旧代码的电话参会者不会被断开。',
+    replaced: '代码已更换。',
+    invitation: {
+      code: (code) => `如需通过电话入会，请拨打以下号码，输入代码 ${code}，然后按 # 键。`,
+    },
   },
 };
 
