@@ -433,7 +433,7 @@ groups:
       - alert: PlenaryTelephoneCallsFailing
         expr: |
           sum by (job) (increase(plenary_telephone_one_way_calls_total[15m])) > 2
-          or sum by (job) (increase(plenary_telephone_refused_total{reason!="draining"}[15m])) > 2
+          or sum by (job) (increase(plenary_telephone_refused_total[15m])) > 2
           or sum by (job) (increase(plenary_telephone_ended_total{reason=~"unconfirmed|takeover_failed"}[15m])) > 2
         labels: { severity: warning }
         annotations:

@@ -492,7 +492,7 @@ tests:
     interval: 1m
     input_series:
       - *up
-      - { series: 'plenary_telephone_refused_total{job="plenary",instance="a",reason="draining"}', values: 0+1x30 }
+      - { series: 'plenary_telephone_ended_total{job="plenary",instance="a",reason="caller"}', values: 0+1x30 }
       - { series: 'plenary_telephone_one_way_calls_total{job="plenary",instance="a"}', values: 0x9 1x10 1+1x9 }
     promql_expr_test:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }

@@ -135,8 +135,10 @@ impl InternalClient {
 
     /// Leaves the meeting, and returns when the directory has recorded it.
     pub(crate) async fn leave(self) {
-        let Self { connection, requests, frames, last_id: _ } = self;
-        drop((requests, frames));
+        let Self { connection, requests, mut frames, last_id: _ } = self;
+        drop(requests);
+        // A connection that fails to send a frame would count as lost.
+        while frames.recv().await.is_some() {}
         // If the task of the connection failed, the participant has left as well.
         let _ = connection.await;
     }
@@ -148,6 +150,12 @@ impl InternalClient {
         while frames.recv().await.is_some() {}
         drop(requests);
         let _ = connection.await;
+    }
+
+    /// Like [`Self::lose`], for a client that is about to be dropped.
+    pub(crate) fn mark_lost(&self) {
+        // If the queue is full or closed, the connection is ending anyway.
+        let _ = self.requests.try_send(Err(connection_lost()));
     }
 
     /// Stays connected until the node closes the session.

@@ -6,6 +6,7 @@
 //!
 //! A caller is a guest. Their [`Line`] is an ordinary signalling connection, so every rule for guests holds for them.
 
+use futures_util::future::OptionFuture;
 use plenary_directory::directory::{ProposeError, ReadError};
 use plenary_directory::model::{
     Departure, Device, Meeting, MeetingId, MeetingStatus, Participant, ParticipantId, ParticipantStatus, Role,
@@ -65,10 +66,11 @@ pub enum Refusal {
     Unavailable,
 }
 
-/// A caller's signalling connection. Dropping it makes them leave.
+/// A caller's signalling connection. If it is dropped, they keep their place, since another node may continue the call.
 #[derive(Debug)]
 pub struct Line {
-    client: InternalClient,
+    /// `None` only while the line is being closed.
+    client: Option<InternalClient>,
     is_resumed: bool,
 }
 
@@ -142,7 +144,7 @@ impl Callers {
         };
         let mut client = InternalClient::connect_with_rest(app, self.rest.clone());
         client.send(join).await;
-        Ok(Line { client, is_resumed: earlier.is_some() })
+        Ok(Line { client: Some(client), is_resumed: earlier.is_some() })
     }
 
     /// Proposes a join. `apply` decides whether the caller gets in or waits, but knows no limits before they connect.
@@ -221,23 +223,31 @@ impl Line {
 
     /// Sends a request, whose id must be 2 or more. If the connection has ended, [`Self::next`] says so.
     pub async fn send(&mut self, frame: RequestFrame) {
-        self.client.send_frame(&frame).await;
+        if let Some(client) = &mut self.client {
+            client.send_frame(&frame).await;
+        }
     }
 
     /// The next reply or notification; `None` once the connection has ended. It is cancel safe, and must be called
     /// continually, because it also answers pings.
     pub async fn next(&mut self) -> Option<ServerFrame> {
-        self.client.next_frame().await
+        self.client.as_mut()?.next_frame().await
     }
 
     /// Leaves the meeting, and returns when the directory has recorded it.
-    pub async fn leave(self) {
-        self.client.leave().await;
+    pub async fn leave(mut self) {
+        OptionFuture::from(self.client.take().map(InternalClient::leave)).await;
     }
 
     /// Disconnects like a client whose network has failed, so that the caller keeps their place for a while.
-    pub async fn lose(self) {
-        self.client.lose().await;
+    pub async fn lose(mut self) {
+        OptionFuture::from(self.client.take().map(InternalClient::lose)).await;
+    }
+}
+
+impl Drop for Line {
+    fn drop(&mut self) {
+        self.client.iter().for_each(InternalClient::mark_lost);
     }
 }
 

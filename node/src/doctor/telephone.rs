@@ -20,6 +20,9 @@ pub(super) const CHECK: &str = "telephone";
 /// How long a probe may take to arrive after it was sent.
 const ARRIVAL_TIME: Duration = Duration::from_secs(1);
 
+/// For this long, a call that has worked shows that the ports are open.
+const PROOF_LASTS: Duration = Duration::from_mins(10);
+
 const NOBODY_CALLS: &str = "nobody can call through this trunk";
 
 impl Doctor {
@@ -30,7 +33,11 @@ impl Doctor {
         let mut findings: Vec<Finding> =
             trunks.iter().flat_map(|(name, status)| judge(name, status, address, &config.media_ports)).collect();
         // A call proves more than a probe, which a firewall may stop because it does not come from the trunk.
-        if !trunks.iter().any(|(_, status)| status.calls.front() == Some(&Outcome::Sound(Reception::Works))) {
+        let works = |status: &TrunkStatus| {
+            status.calls.front() == Some(&Outcome::Sound(Reception::Works))
+                && status.called_at.is_some_and(|at| at.elapsed() < PROOF_LASTS)
+        };
+        if !trunks.iter().any(|(_, status)| works(status)) {
             let blocked = self.blocked_telephone_ports(address, tls_port).await;
             findings.extend((!blocked.is_empty()).then(|| {
                 let summary = format!("{} is blocked for other nodes at {}", blocked.join(", "), address.ip());
@@ -143,9 +150,9 @@ fn fault_of(outcome: Outcome, address: SocketAddr, media_ports: &str) -> Option<
             ),
         ),
         Outcome::Unusable(reason) => (
-            format!("had an offer that can't be used: {reason}"),
+            format!("could not be answered: {reason}"),
             "these calls are refused",
-            "change the trunk's media settings".to_owned(),
+            "change the trunk's settings".to_owned(),
         ),
         Outcome::TakeoverFailed => (
             "ended because the trunk did not let this node take them over".to_owned(),

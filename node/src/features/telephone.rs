@@ -10,10 +10,12 @@
 //! **Invariant:** neither a caller's number nor a code is logged.
 
 mod call;
+mod capacity;
 mod exchange;
 mod guesses;
 mod ports;
 mod record;
+mod servers;
 pub(crate) mod settings;
 pub(crate) mod status;
 mod succession;

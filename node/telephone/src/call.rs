@@ -1,8 +1,8 @@
 //! One call: its RTP stream, its menu, and its session in a meeting.
 
 mod consent;
-mod line;
 mod menu;
+mod rtp_stream;
 mod session;
 
 use std::collections::VecDeque;
@@ -14,10 +14,10 @@ use plenary_media::io::RelayedAddresses;
 use plenary_protocol::{RequestFrame, ServerFrame};
 use str0m::RtcConfig;
 
-use self::line::Line;
-pub use self::line::Reception;
 use self::menu::{Action, Menu};
 pub use self::menu::{Farewell, Refusal};
+pub use self::rtp_stream::Reception;
+use self::rtp_stream::RtpStream;
 use self::session::Session;
 use crate::audio::microphone::Microphone;
 use crate::audio::{FRAME, frame_length};
@@ -60,6 +60,8 @@ pub enum CallInput<'a> {
         contents: &'a [u8],
     },
     Key(char),
+    /// Another node would now continue the call muted.
+    MuteStored,
     /// The trunk has renegotiated.
     Media(&'a MediaPlan),
     /// The result of [`CallOutput::Join`].
@@ -106,7 +108,7 @@ pub enum CallOutput {
 
 /// After each input, call [`Self::poll_output`] until it returns `None`, and then [`Self::poll_timeout`].
 pub struct Call {
-    line: Line,
+    rtp: RtpStream,
     menu: Menu,
     microphone: Microphone,
     session: Option<Session>,
@@ -124,7 +126,7 @@ impl Call {
         let mut random = Random::new(seed);
         let mut call = Self {
             addresses: RelayedAddresses::new(u64::from_be_bytes(random.bytes())),
-            line: Line::new(now, trunk, media, age, random),
+            rtp: RtpStream::new(now, trunk, media, age, random),
             menu: Menu::new(now, Player::new(prompts, language), age, seated),
             microphone: Microphone::default(),
             session: None,
@@ -142,13 +144,14 @@ impl Call {
             CallInput::Timeout => self.handle_timeout(now),
             CallInput::Skip => self.skip_frames(now),
             CallInput::Rtp { source, contents } => {
-                if let Some(key) = self.line.handle_datagram(now, source, contents) {
+                if let Some(key) = self.rtp.handle_datagram(now, source, contents) {
                     self.menu.handle_key(now, key);
                 }
                 self.forward_speech(now);
             }
             CallInput::Key(key) => self.menu.handle_key(now, key),
-            CallInput::Media(media) => self.line.renegotiate(now, media.clone()),
+            CallInput::MuteStored => self.menu.handle_mute_stored(),
+            CallInput::Media(media) => self.rtp.renegotiate(now, media.clone()),
             CallInput::Seated(result) => self.menu.handle_seated(now, result),
             CallInput::Connected(result) => {
                 self.session = result.is_ok().then(|| Session::new(now, self.rtc.clone(), self.addresses));
@@ -165,7 +168,7 @@ impl Call {
             }
         }
         if let Some(session) = &mut self.session {
-            session.drive(self.line.rate(), &mut self.outputs);
+            session.drive(self.rtp.rate(), &mut self.outputs);
             if session.has_failed() {
                 self.menu.handle_disconnected(now);
             }
@@ -191,19 +194,19 @@ impl Call {
 
     #[must_use]
     pub fn reception(&self, now: Instant) -> Reception {
-        self.line.reception(now)
+        self.rtp.reception(now)
     }
 
-    /// When RTP last arrived.
+    /// Whether RTP has stopped, although the trunk has never paused before. It may now send to another node.
     #[must_use]
-    pub const fn heard_at(&self) -> Option<Instant> {
-        self.line.heard_at()
+    pub fn is_deserted(&self, now: Instant) -> bool {
+        self.rtp.has_stopped(now)
     }
 
     fn skip_frames(&mut self, until: Instant) {
         while self.next_frame <= until {
             self.next_frame += FRAME;
-            self.line.skip_frame();
+            self.rtp.skip_frame();
         }
     }
 
@@ -213,16 +216,16 @@ impl Call {
         }
         while self.next_frame <= now {
             self.next_frame += FRAME;
-            let rate = self.line.rate();
+            let rate = self.rtp.rate();
             let mut mix = vec![0.0; frame_length(rate)];
             self.session.iter_mut().for_each(|session| session.mixer.add_to(&mut mix));
             self.menu.player.add_to(rate, &mut mix);
-            self.outputs.extend(self.line.send(&mix));
+            self.outputs.extend(self.rtp.send(&mix));
         }
         self.menu.handle_timeout(now);
         self.forward_speech(now);
         self.session.iter_mut().for_each(|session| session.handle_timeout(now));
-        self.probe_at = self.line.heard_at().map_or(self.probe_at, |at| self.probe_at.max(at + PROBE_AFTER));
+        self.probe_at = self.rtp.heard_at().map_or(self.probe_at, |at| self.probe_at.max(at + PROBE_AFTER));
         if self.probe_at <= now {
             self.probe_at = now + PROBE_AFTER;
             self.outputs.push_back(CallOutput::Probe);
@@ -230,7 +233,7 @@ impl Call {
     }
 
     fn forward_speech(&mut self, now: Instant) {
-        while let Some((codec, packet, follows_loss)) = self.line.poll_speech(now) {
+        while let Some((codec, packet, follows_loss)) = self.rtp.poll_speech(now) {
             let Some(session) = self.session.as_mut().filter(|one| one.is_connected() && !self.menu.is_muted()) else {
                 continue;
             };

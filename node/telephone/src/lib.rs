@@ -25,7 +25,7 @@ mod trunk;
 pub use audio::FRAME;
 pub use call::{Call, CallInput, CallOptions, CallOutput, Farewell, Reception, Refusal};
 pub use prompts::{Prompt, PromptError, Prompts};
-pub use sip::agent::{Agent, AgentInput, AgentOutput, Busy, CallKey, Ending, Local, Ports};
+pub use sip::agent::{Agent, AgentInput, AgentOutput, CallKey, Ending, Local, Ports, Role};
 pub use sip::dialog::Dialog;
 pub use sip::framing::{SipMessage, SipStream};
 pub use sip::registration::RegistrationStatus;

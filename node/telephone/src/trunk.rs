@@ -130,6 +130,12 @@ impl Trunk {
         self.server_addresses.contains(&ip) || self.networks.iter().any(|network| network.contains(&ip))
     }
 
+    /// A trunk whose server has TLS needs nothing else, and UDP can be forged.
+    pub(crate) fn accepts(&self, source: Flow) -> bool {
+        let needs_tls = self.server.as_ref().is_some_and(|server| server.transport == Transport::Tls);
+        self.has(source.peer.ip()) && (!needs_tls || source.transport == Transport::Tls)
+    }
+
     pub(crate) fn has_media_at(&self, ip: IpAddr) -> bool {
         self.has(ip) || self.media_networks.iter().any(|network| network.contains(&ip))
     }

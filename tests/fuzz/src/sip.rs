@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use plenary_telephone::{
-    Account, Agent, AgentInput, AgentOutput, Busy, Call, CallInput, CallKey, CallOptions, CallOutput, Dialog, Flow,
-    Local, Ports, SipMessage, SipStream, Transport, Trunk,
+    Account, Agent, AgentInput, AgentOutput, Call, CallInput, CallKey, CallOptions, CallOutput, Dialog, Flow, Local,
+    Ports, Role, SipMessage, SipStream, Transport, Trunk,
 };
 
 use crate::clock::START;
@@ -17,8 +17,8 @@ const SEPARATOR: u8 = 0xfe;
 struct FreePorts;
 
 impl Ports for FreePorts {
-    fn open(&mut self, _: CallKey) -> Result<u16, Busy> {
-        Ok(20_000)
+    fn open(&mut self, _: CallKey) -> Option<u16> {
+        Some(20_000)
     }
 }
 
@@ -64,12 +64,12 @@ pub fn sip(data: &[u8]) {
             (2, _) => receive(Transport::Tcp, stream.push(filled.as_bytes()).unwrap_or_default()),
             (3, _) => {
                 *now += Duration::from_secs(u64::from(kind / 8).pow(2));
-                agent.handle_input(*now, AgentInput::Registers(true));
+                agent.handle_input(*now, AgentInput::Role(Role::Registering));
                 agent.handle_input(*now, AgentInput::Timeout);
             }
             (4, Some((key, dialog, _))) => {
                 agent.handle_input(*now, AgentInput::Release(*key));
-                *key = agent.take_over(*now, dialog.clone(), 1, 20_002).expect("it has the trunk");
+                *key = agent.take_over(*now, dialog.clone(), 1, Some(20_002)).expect("it has the trunk");
             }
             (5, Some((key, ..))) => agent.handle_input(*now, AgentInput::HangUp(*key)),
             (_, Some((.., call))) => {

@@ -21,7 +21,7 @@ pub struct Telephone {
     pub tls_listen: Option<SocketAddr>,
     /// The address that trunks are told; `None`: the one that is announced for media.
     pub advertise: Option<IpAddr>,
-    /// A range such as `20000-20999`.
+    /// A range such as `20000-29999`.
     pub media_ports: String,
     /// 0: 200 for each CPU core.
     pub max_calls: u32,
@@ -38,7 +38,7 @@ impl Default for Telephone {
             listen: SocketAddr::new(ANY, SIP_PORT),
             tls_listen: None,
             advertise: None,
-            media_ports: "20000-20999".to_owned(),
+            media_ports: "20000-29999".to_owned(),
             max_calls: 0,
             wrong_codes_per_minute: 60,
             prompts: PathBuf::new(),

@@ -31,8 +31,10 @@ use crate::workers::driver::tcp::TcpConnection;
 /// How long the session of a released call stays open, so that its successor resumes it without a gap in the roster.
 const HANDOVER: Duration = Duration::from_secs(1);
 
-/// Without a quorum, a call whose RTP stops for this long has probably been taken over by the majority.
-const DESERTED_AFTER: Duration = Duration::from_millis(500);
+/// After a longer stall, another node may have the call. It is then silent for a moment, in which the workers notice
+/// the stall too, and close the fence.
+const MAX_LATENESS: Duration = Duration::from_millis(500);
+const DOUBT: Duration = Duration::from_millis(100);
 
 /// A message from the exchange. The channel closes when the call has ended.
 pub(super) enum Order {
@@ -80,6 +82,11 @@ struct Driver {
     links: HashMap<Path, TcpConnection>,
     queue: ClientQueue,
     reception: Reception,
+    /// After a takeover, the trunk's port may belong to another call, unless it confirms that this one exists.
+    is_confirmed: bool,
+    in_doubt_until: Instant,
+    /// Whether the stored record has the caller muted.
+    stored_mute: watch::Receiver<bool>,
 }
 
 /// Returns why this node hangs up, unless the call has ended otherwise.
@@ -97,22 +104,23 @@ pub(super) async fn run(start: Start, socket: std::net::UdpSocket, orders: mpsc:
         first_frame: (now + FRAME - Duration::from_nanos(phase)).into_std(),
         seed: rand::random(),
     };
-    let (record, records) = watch::channel(start.record.clone());
+    let ((record, records), (stored, stored_mute)) = (watch::channel(start.record.clone()), watch::channel(*is_muted));
     let mut steps = JoinSet::new();
-    let store = record::store(Arc::clone(&start.services), start.id, start.generation, records);
+    let store = record::store(Arc::clone(&start.services), (start.id, start.generation), records, stored);
     steps.spawn_on(store.map(|()| Step::Done), &start.services.main);
-    let (call, socket) =
-        (Call::new(now.into_std(), options), UdpSocket::from_std(socket).expect("it runs on a runtime"));
     let mut driver = Driver {
-        start,
-        call,
-        socket,
+        call: Call::new(now.into_std(), options),
+        socket: UdpSocket::from_std(socket).expect("it runs on a runtime"),
         record,
         line: None,
         steps,
         links: HashMap::new(),
         queue,
         reception: Reception::Unknown,
+        is_confirmed: start.generation == 0,
+        in_doubt_until: now,
+        stored_mute,
+        start,
     };
     let end = driver.run(orders, trains).await;
     driver.finish(end).await
@@ -132,7 +140,8 @@ impl Driver {
                     Some(Order::Key(key)) => self.input(CallInput::Key(key)),
                     Some(Order::Dialog(dialog)) => {
                         dialog.media.iter().for_each(|media| self.input(CallInput::Media(media)));
-                        self.record.send_modify(|record| record.dialog = *dialog);
+                        self.is_confirmed = true;
+                        self.record.send_if_modified(|record| std::mem::replace(&mut record.dialog, *dialog) != record.dialog);
                     }
                     Some(Order::Release) => return End::Released,
                     None => return End::Ended,
@@ -147,6 +156,9 @@ impl Driver {
                         self.line = None;
                         self.input(CallInput::Disconnected);
                     }
+                },
+                Ok(()) = self.stored_mute.changed() => if *self.stored_mute.borrow() {
+                    self.input(CallInput::MuteStored);
                 },
                 Some(Ok(step)) = self.steps.join_next() => self.handle_step(step),
                 () = &mut frame => {
@@ -171,15 +183,20 @@ impl Driver {
     fn handle_timeout(&mut self) -> Instant {
         let (now, services) = (Instant::now(), &self.start.services);
         // A node that was suspended or is cut off must not talk over its successor, or hang up.
-        services.fence.check(self.call.poll_timeout(), now.into_std());
-        let is_silent = self.call.heard_at().is_some_and(|at| now.into_std() > at + DESERTED_AFTER);
-        if services.fence.is_closed() || is_silent && !services.directory.status().quorum {
+        if now.into_std() > self.call.poll_timeout() + MAX_LATENESS {
+            self.in_doubt_until = now + DOUBT;
+        }
+        let is_cut_off = self.call.is_deserted(now.into_std()) && !services.directory.status().quorum;
+        if !self.is_confirmed || now < self.in_doubt_until || services.fence.is_closed() || is_cut_off {
             self.input(CallInput::Skip);
         } else {
             self.input(CallInput::Timeout);
         }
         let reception = self.call.reception(now.into_std());
-        if reception != Reception::Unknown && std::mem::replace(&mut self.reception, reception) != reception {
+        if self.is_confirmed
+            && reception != Reception::Unknown
+            && std::mem::replace(&mut self.reception, reception) != reception
+        {
             self.start.services.status.note_call(&self.start.trunk.name, Outcome::Sound(reception));
         }
         self.call.poll_timeout().into()

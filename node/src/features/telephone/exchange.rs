@@ -1,27 +1,27 @@
 //! The loop around a node's SIP agent: it starts a task for each call, and follows the directory's takeovers.
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::{IpAddr, UdpSocket};
+use std::net::UdpSocket;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use metrics::{counter, gauge};
+use metrics::counter;
 use plenary_directory::state::{CallId, TelephoneCall};
 use plenary_telephone::{
-    Agent, AgentInput, AgentOutput, Busy, CallKey, Dialog, Ending, Farewell, Local, Ports, Refusal, RegistrationStatus,
-    Trunk,
+    Agent, AgentInput, AgentOutput, CallKey, Dialog, Ending, Farewell, Local, Refusal, RegistrationStatus, Role, Trunk,
 };
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
-use tokio::time::{Instant, interval, sleep, sleep_until, timeout};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout};
 use tokio_rustls::TlsConnector;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use super::call::{self, Order, Start};
+use super::capacity::{Capacity, LOAD_INTERVAL};
 use super::guesses::Guesses;
 use super::record::Record;
+use super::servers::{self, Trunks};
 use super::status::Outcome;
 use super::succession::{Duty, Succession};
 use super::transport::{Event, Transports};
@@ -31,14 +31,10 @@ use crate::config;
 use crate::link::LinkThreads;
 use crate::workers::driver::reachability::Reachability;
 
-const CALLS_PER_CORE: usize = 200;
-/// New callers are refused while the threads for calls are busy for this part of their time.
-const MAX_LOAD: f64 = 0.7;
-const LOAD_INTERVAL: Duration = Duration::from_millis(500);
-/// How often the names of servers are looked up, and how soon after a failure.
-const RESOLVE_INTERVALS: (Duration, Duration) = (Duration::from_mins(1), Duration::from_secs(5));
-/// A provider's name can lead to another server each time, so the earlier addresses still count.
-const MAX_SERVER_ADDRESSES: usize = 16;
+/// A shorter time without a quorum is only an election.
+const ISOLATED_AFTER: Duration = Duration::from_secs(2);
+/// After a longer stall, SIP's timers wait as long again, so that the node first learns which calls it still has.
+const MAX_LATENESS: Duration = Duration::from_secs(1);
 /// The time that the last node of a cluster takes to hang up.
 const HANG_UP_TIME: Duration = Duration::from_secs(1);
 /// The keys and renegotiations that may wait for a call's task.
@@ -46,12 +42,15 @@ const MAX_ORDERS: usize = 64;
 
 pub(crate) struct Exchange {
     services: Arc<Services>,
-    trunks: Arc<[Arc<Trunk>]>,
+    trunks: Trunks,
     guesses: BTreeMap<String, Arc<Guesses>>,
     agent: Agent,
     transports: Transports,
     succession: Succession,
-    lines: Lines,
+    capacity: Capacity,
+    running: HashMap<CallKey, Running>,
+    by_id: HashMap<CallId, CallKey>,
+    quorum_at: Instant,
     threads: LinkThreads,
     tasks: JoinSet<Option<Farewell>>,
     /// The call of each task.
@@ -61,36 +60,11 @@ pub(crate) struct Exchange {
     started: Instant,
 }
 
-/// The calls of this node, and its capacity for more.
-struct Lines {
-    ports: RtpPorts,
-    max_calls: usize,
-    is_serving: bool,
-    is_overloaded: Arc<AtomicBool>,
-    /// The calls that await their ACK.
-    answered: HashMap<CallKey, UdpSocket>,
-    running: HashMap<CallKey, Running>,
-}
-
 struct Running {
     id: CallId,
     orders: mpsc::Sender<Order>,
     /// The reason for the metrics, once this node hangs up.
     reason: &'static str,
-}
-
-impl Ports for Lines {
-    fn open(&mut self, call: CallKey) -> Result<u16, Busy> {
-        // Unconfirmed calls don't count, so that forged INVITEs can't make the node busy.
-        let has_room = self.running.len() < self.max_calls && !self.is_overloaded.load(Ordering::Relaxed);
-        let Some((socket, port)) = (self.is_serving && has_room).then(|| self.ports.open()).flatten() else {
-            let (busy, reason) = if self.is_serving { (Busy::Full, "full") } else { (Busy::Leaving, "draining") };
-            counter!("plenary_telephone_refused_total", "reason" => reason).increment(1);
-            return Err(busy);
-        };
-        self.answered.insert(call, socket);
-        Ok(port)
-    }
 }
 
 impl Exchange {
@@ -102,18 +76,14 @@ impl Exchange {
         reachability: Arc<Reachability>,
     ) -> anyhow::Result<Self> {
         let (services, started, threads) = (Arc::new(services), Instant::now(), LinkThreads::for_calls()?);
-        let trunks: Arc<[Arc<Trunk>]> = settings::trunks(config)?.into_iter().map(Arc::new).collect();
+        let trunks: Trunks = settings::trunks(config)?.into_iter().map(Arc::new).collect();
         let connectors =
             config.trunks.iter().map(|one| settings::tls_client(one).map(|tls| TlsConnector::from(Arc::new(tls))));
         let connectors = connectors.collect::<Result<_, _>>()?;
         let rtp = RtpPorts::new(config.listen.ip(), settings::media_ports(config)?);
-        let per_cores = CALLS_PER_CORE * threads.handle().metrics().num_workers();
-        let max_calls = rtp.count().min(if config.max_calls == 0 { per_cores } else { config.max_calls as usize });
-        gauge!("plenary_telephone_max_calls").set(max_calls as f64);
         for trunk in trunks.iter().filter(|trunk| trunk.account.is_some()) {
             services.status.note_registration(&trunk.name, RegistrationStatus::Elsewhere);
         }
-        let (answered, running, is_overloaded) = Default::default();
         Ok(Self {
             guesses: trunks
                 .iter()
@@ -122,7 +92,10 @@ impl Exchange {
             agent: Agent::new(started.into_std(), local, Arc::clone(&trunks), rand::random()),
             transports: Transports::new(ports, certificates, connectors, reachability, Arc::clone(&services.status)),
             succession: Succession::new(Arc::clone(&services)),
-            lines: Lines { ports: rtp, max_calls, is_serving: false, is_overloaded, answered, running },
+            capacity: Capacity::new(rtp, config.max_calls, threads.handle().metrics()),
+            running: HashMap::new(),
+            by_id: HashMap::new(),
+            quorum_at: started,
             services,
             trunks,
             threads,
@@ -134,32 +107,39 @@ impl Exchange {
     }
 
     pub(crate) async fn run(mut self, cancelled: CancellationToken) {
-        // A takeover needs the trunk's addresses.
-        let (mut delay, mut lookups) = (Duration::ZERO, JoinSet::new());
-        let Some(found) = cancelled.run_until_cancelled(resolve(Arc::clone(&self.trunks))).await else { return };
-        lookups.spawn(std::future::ready(found));
-        let (mut load_ticks, mut measured) = (interval(LOAD_INTERVAL), (Instant::now(), Duration::ZERO));
+        let (mut lookups, mut ticks, mut timers_from) = (JoinSet::new(), interval(LOAD_INTERVAL), self.started);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        lookups.spawn(servers::look_up(Arc::clone(&self.trunks), Arc::clone(&self.services.status)));
         loop {
-            let due = self.agent.poll_timeout().map(Instant::from_std);
+            let due = self.agent.poll_timeout().map(|due| timers_from.max(due.into()));
             tokio::select! {
                 () = cancelled.cancelled() => return self.stop().await,
-                Some(Ok(found)) = lookups.join_next() => {
-                    delay = self.handle_addresses(found);
-                    let trunks = Arc::clone(&self.trunks);
+                Some(Ok((found, delay))) = lookups.join_next() => {
+                    self.set_trunks(servers::with_addresses(&self.trunks, found));
+                    let lookup = servers::look_up(Arc::clone(&self.trunks), Arc::clone(&self.services.status));
                     lookups.spawn(async move {
                         sleep(delay).await;
-                        resolve(trunks).await
+                        lookup.await
                     });
                 }
                 event = self.transports.next(&self.trunks) => self.handle_event(event),
-                duties = self.succession.next(), if !delay.is_zero() => self.handle_duties(duties),
+                duties = self.succession.next() => self.handle_duties(duties),
                 Some(call) = self.probes.1.recv() => self.input(AgentInput::Probe(call)),
                 Some(ended) = self.tasks.join_next_with_id() => match ended {
                     Ok((task, farewell)) => self.handle_finished(task, farewell),
                     Err(panic) => self.handle_finished(panic.id(), Some(Farewell::Refused(Refusal::Unavailable))),
                 },
-                _ = load_ticks.tick(), if !self.tasks.is_empty() => measured = self.measure_load(measured),
-                () = sleep_until(due.unwrap_or(self.started)), if due.is_some() => self.input(AgentInput::Timeout),
+                _ = ticks.tick() => {
+                    self.capacity.measure_load();
+                    self.update_role();
+                }
+                () = sleep_until(due.unwrap_or(self.started)), if due.is_some() => {
+                    if self.running.is_empty() || due.is_none_or(|due| due.elapsed() < MAX_LATENESS) {
+                        self.input(AgentInput::Timeout);
+                    } else {
+                        timers_from = Instant::now() + MAX_LATENESS;
+                    }
+                }
             }
             self.carry_out();
         }
@@ -168,12 +148,29 @@ impl Exchange {
     /// Calls are left to a successor. Without one, they are hung up.
     async fn stop(mut self) {
         if !self.succession.has_successor() {
-            Vec::from_iter(self.lines.running.keys().copied())
-                .into_iter()
-                .for_each(|call| self.input(AgentInput::HangUp(call)));
+            for call in Vec::from_iter(self.running.keys().copied()) {
+                self.input(AgentInput::HangUp(call));
+            }
             self.carry_out();
         }
-        drop(timeout(HANG_UP_TIME, self.transports.close()).await);
+        for running in self.running.values() {
+            drop(running.orders.try_send(Order::Release));
+        }
+        let finish = futures_util::future::join(self.transports.close(), self.succession.finish());
+        drop(timeout(HANG_UP_TIME, finish).await);
+    }
+
+    fn set_trunks(&mut self, trunks: Trunks) {
+        self.input(AgentInput::Trunks(Arc::clone(&trunks)));
+        self.trunks = trunks;
+    }
+
+    fn update_role(&mut self) {
+        if self.services.directory.status().quorum {
+            self.quorum_at = Instant::now();
+        }
+        let role = if self.quorum_at.elapsed() < ISOLATED_AFTER { self.succession.role() } else { Role::Isolated };
+        self.input(AgentInput::Role(role));
     }
 
     fn input(&mut self, input: AgentInput) {
@@ -183,7 +180,7 @@ impl Exchange {
     fn handle_event(&mut self, event: Event) {
         match event {
             Event::Message(flow, message) => {
-                self.agent.handle_message(Instant::now().into_std(), flow, message, &mut self.lines)
+                self.agent.handle_message(Instant::now().into_std(), flow, message, &mut self.capacity)
             }
             Event::Closed(flow, error) => {
                 for trunk in self.trunks.iter().filter(|trunk| trunk.has(flow.peer.ip())) {
@@ -196,40 +193,19 @@ impl Exchange {
         }
     }
 
-    /// Returns the delay until the next lookup.
-    fn handle_addresses(&mut self, found: Vec<Result<Vec<IpAddr>, String>>) -> Duration {
-        let delay = if found.iter().all(Result::is_ok) { RESOLVE_INTERVALS.0 } else { RESOLVE_INTERVALS.1 };
-        let own = self.services.status.address.get().map(|(address, _)| address.is_ipv4());
-        let update = |(trunk, found): (&Arc<Trunk>, Result<Vec<IpAddr>, String>)| {
-            if found.is_err() || trunk.server_addresses.is_empty() {
-                self.services.status.note_network(&trunk.name, found.clone().err());
-            }
-            let mut addresses = found.unwrap_or_default();
-            addresses.retain(|ip| Some(ip.is_ipv4()) == own);
-            addresses.extend(Vec::from_iter(trunk.server_addresses.iter().filter(|ip| !addresses.contains(ip))));
-            addresses.truncate(MAX_SERVER_ADDRESSES);
-            Arc::new(Trunk { server_addresses: addresses, ..Trunk::clone(trunk) })
-        };
-        self.trunks = self.trunks.iter().zip(found).map(update).collect();
-        self.input(AgentInput::Trunks(Arc::clone(&self.trunks)));
-        delay
-    }
-
     fn handle_duties(&mut self, duties: Vec<Duty>) {
-        self.lines.is_serving = self.succession.is_serving();
-        self.input(AgentInput::Registers(self.succession.registers()));
+        self.update_role();
         for duty in duties {
             match duty {
                 Duty::Release(id) => {
-                    for (call, running) in Vec::from_iter(self.lines.running.extract_if(|_, one| one.id == id)) {
-                        drop(running.orders.try_send(Order::Release));
-                        self.input(AgentInput::Release(call));
-                    }
+                    let Some(call) = self.by_id.get(&id).copied() else { continue };
+                    self.order(call, Order::Release);
+                    self.forget(call);
+                    self.input(AgentInput::Release(call));
                 }
                 Duty::Continue(call) => {
                     if self.take_over(&call).is_none() {
                         tracing::warn!(call = %call.id, "a call is lost: this node lacks its trunk, or a free port in `telephone.media_ports`");
-                        counter!("plenary_telephone_ended_total", "reason" => "takeover_failed").increment(1);
                         self.succession.end(call.id);
                     }
                 }
@@ -237,18 +213,25 @@ impl Exchange {
         }
     }
 
-    /// Running calls come first, so `max_calls` does not apply.
     fn take_over(&mut self, stored: &TelephoneCall) -> Option<()> {
-        let (record, (socket, port)) = (Record::open(&self.services.secret, stored)?, self.lines.ports.open()?);
+        let record = Record::open(&self.services.secret, stored)?;
+        // The server's name may have led to another address on the previous node.
+        let peer = record.dialog.peer();
+        let lacks = |trunk: &Trunk| trunk.name == record.dialog.trunk && trunk.server.is_some() && !trunk.has(peer);
+        if self.trunks.iter().any(|trunk| lacks(trunk)) {
+            let found = self.trunks.iter().map(|trunk| Vec::from_iter(lacks(trunk).then_some(peer)));
+            self.set_trunks(servers::with_addresses(&self.trunks, found));
+        }
+        let (socket, port) = self.capacity.open_port().unzip();
         let call = self.agent.take_over(Instant::now().into_std(), record.dialog.clone(), stored.generation, port)?;
-        counter!("plenary_telephone_takeovers_total").increment(1);
         let age = Duration::from_millis(self.services.clock.now().millis_since(stored.started_at));
-        self.start(call, (stored.id, stored.generation), record, socket, age);
+        self.start(call, (stored.id, stored.generation), record, socket?, age);
+        counter!("plenary_telephone_takeovers_total").increment(1);
         Some(())
     }
 
     fn handle_confirmed(&mut self, call: CallKey, dialog: Dialog) {
-        if let Some(socket) = self.lines.answered.remove(&call) {
+        if let Some(socket) = self.capacity.answered.remove(&call) {
             let id = CallId::from_uuid(Uuid::now_v7());
             self.succession.begin(id);
             self.start(call, (id, 0), Record::new(dialog), socket, Duration::ZERO);
@@ -268,11 +251,13 @@ impl Exchange {
         let trunk =
             self.trunks.iter().find(|trunk| trunk.name == record.dialog.trunk).expect("the agent has the same trunks");
         let (sender, orders) = mpsc::channel(MAX_ORDERS);
-        self.lines.running.insert(key, Running { id, orders: sender, reason: "stopped" });
+        self.running.insert(key, Running { id, orders: sender, reason: "stopped" });
+        self.by_id.insert(id, key);
+        self.capacity.set_running(self.running.len());
         let start = Start {
             services: Arc::clone(&self.services),
             guesses: Arc::clone(&self.guesses[&trunk.name]),
-            is_overloaded: Arc::clone(&self.lines.is_overloaded),
+            is_overloaded: Arc::clone(&self.capacity.is_overloaded),
             trunk: Arc::clone(trunk),
             probes: self.probes.0.clone(),
             frames_since: self.started,
@@ -285,21 +270,22 @@ impl Exchange {
         self.keys.insert(self.tasks.spawn_on(call::run(start, socket, orders), self.threads.handle()).id(), key);
     }
 
+    fn forget(&mut self, call: CallKey) -> Option<Running> {
+        let running = self.running.remove(&call)?;
+        self.by_id.remove(&running.id);
+        self.capacity.set_running(self.running.len());
+        Some(running)
+    }
+
     fn order(&self, call: CallKey, order: Order) {
-        self.lines
-            .running
-            .get(&call)
-            .into_iter()
-            .zip([order])
-            .for_each(|(running, order)| drop(running.orders.try_send(order)));
+        if let Some(running) = self.running.get(&call) {
+            drop(running.orders.try_send(order));
+        }
     }
 
     fn handle_finished(&mut self, task: tokio::task::Id, farewell: Option<Farewell>) {
-        if self.tasks.is_empty() {
-            self.lines.is_overloaded.store(false, Ordering::Relaxed);
-        }
         let Some((call, farewell)) = self.keys.remove(&task).zip(farewell) else { return };
-        let Some(running) = self.lines.running.get_mut(&call) else { return };
+        let Some(running) = self.running.get_mut(&call) else { return };
         running.reason = match farewell {
             Farewell::TimeLimit => "time_limit",
             Farewell::Refused(Refusal::UnknownCode) => "wrong_codes",
@@ -311,12 +297,11 @@ impl Exchange {
     }
 
     fn handle_ended(&mut self, call: CallKey, trunk: usize, ending: Ending) {
-        let (running, status, trunk) =
-            (self.lines.running.remove(&call), &self.services.status, &self.trunks[trunk].name);
-        self.lines.answered.remove(&call);
+        let (running, status, trunk) = (self.forget(call), &self.services.status, &self.trunks[trunk].name);
+        self.capacity.answered.remove(&call);
         let reason = match ending {
             Ending::Caller => "caller",
-            Ending::Node => running.as_ref().map_or("refused", |running| running.reason),
+            Ending::Node => running.as_ref().map_or("unavailable", |running| running.reason),
             Ending::Lost => "lost",
             Ending::Unconfirmed => {
                 status.note_call(trunk, Outcome::Unconfirmed);
@@ -351,29 +336,5 @@ impl Exchange {
                 }
             }
         }
-        gauge!("plenary_telephone_calls").set(self.lines.running.len() as f64);
     }
-
-    /// Takes and returns a time, and how long the threads had been busy by then.
-    fn measure_load(&self, (since, before): (Instant, Duration)) -> (Instant, Duration) {
-        let (now, threads) = (Instant::now(), self.threads.handle().metrics());
-        if now < since + LOAD_INTERVAL / 2 {
-            return (since, before);
-        }
-        let busy: Duration = (0..threads.num_workers()).map(|worker| threads.worker_total_busy_duration(worker)).sum();
-        let load = busy.saturating_sub(before).div_duration_f64(now - since) / threads.num_workers() as f64;
-        // Threads that never rest don't report their time.
-        self.lines.is_overloaded.store(load > MAX_LOAD || busy == before && self.tasks.len() > 1, Ordering::Relaxed);
-        (now, busy)
-    }
-}
-
-/// The addresses of each trunk's server.
-async fn resolve(trunks: Arc<[Arc<Trunk>]>) -> Vec<Result<Vec<IpAddr>, String>> {
-    let look_up = async |trunk: Arc<Trunk>| {
-        let Some(server) = &trunk.server else { return Ok(Vec::new()) };
-        let found = tokio::net::lookup_host((server.host.as_str(), server.port)).await;
-        found.map(|all| all.map(|one| one.ip()).collect()).map_err(|error| format!("{}: {error}", server.host))
-    };
-    futures_util::future::join_all(trunks.iter().cloned().map(look_up).collect::<Vec<_>>()).await
 }

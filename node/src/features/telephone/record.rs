@@ -46,16 +46,18 @@ impl Record {
     }
 }
 
-/// Writes each change of a record, until the call is over or another node has it. Generation 0 is a new call.
+/// Writes each change of a record, until the call is over or another node has it, and then tells `stored` its mute.
+/// Generation 0 is a new call.
 pub(super) async fn store(
     services: Arc<Services>,
-    call: CallId,
-    generation: u32,
+    (call, generation): (CallId, u32),
     mut records: watch::Receiver<Record>,
+    stored: watch::Sender<bool>,
 ) {
     let mut is_started = generation > 0;
     while !is_started || records.changed().await.is_ok() {
-        let plain = serde_json::to_vec(&*records.borrow_and_update()).expect("a record is plain data");
+        let record = records.borrow_and_update().clone();
+        let plain = serde_json::to_vec(&record).expect("a record is plain data");
         let (sealed, node) = (sealing::seal(&services.secret, LABEL, &plain), services.node);
         let command = if is_started {
             CallCommand::Update { call, generation, sealed }
@@ -64,13 +66,19 @@ pub(super) async fn store(
             CallCommand::Start { call, node, node_epoch, sealed }
         };
         match services.directory.propose(None, Command::TelephoneCall(command)).await {
-            Ok(_) => is_started = true,
-            Err(ProposeError::Rejected(rejection)) if rejection != Rejection::NodeNotCurrent => {
-                return tracing::debug!(%call, %rejection, "a call is no longer stored");
+            Ok(_) => {
+                // A repeated start changes nothing, so only an update proves what is stored.
+                if std::mem::replace(&mut is_started, true) {
+                    stored.send_replace(record.is_muted);
+                } else if record.is_muted {
+                    records.mark_changed();
+                }
+            }
+            Err(ProposeError::Rejected(rejection)) if is_started && rejection != Rejection::NodeNotCurrent => {
+                return tracing::debug!(%call, %rejection, "a call has ended, or another node has it");
             }
             Err(_) => {
                 tokio::time::sleep(RETRY).await;
-                // A repeated start changes nothing, so the latest record follows as an update.
                 records.mark_changed();
             }
         }

@@ -66,7 +66,7 @@ pub(crate) fn media_ports(telephone: &config::Telephone) -> Result<RangeInclusiv
     match (ends.next(), ends.next(), ends.next()) {
         (Some(Ok(first)), Some(Ok(last)), None) if 0 < first && first < last => Ok(first..=last),
         _ => {
-            Err(invalid("telephone.media_ports", "must be a range like \"20000-20999\", with two ports for each call"))
+            Err(invalid("telephone.media_ports", "must be a range like \"20000-29999\", with two ports for each call"))
         }
     }
 }

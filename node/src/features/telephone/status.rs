@@ -8,6 +8,7 @@ use std::sync::atomic::AtomicU64;
 use metrics::{counter, gauge};
 use parking_lot::Mutex;
 use plenary_telephone::{Reception, RegistrationStatus};
+use tokio::time::Instant;
 
 /// The calls of each trunk that are remembered.
 const RECENT: usize = 10;
@@ -31,6 +32,7 @@ pub(crate) struct TrunkStatus {
     pub(crate) network_error: Option<String>,
     /// The latest first.
     pub(crate) calls: VecDeque<Outcome>,
+    pub(crate) called_at: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
@@ -56,6 +58,7 @@ impl Status {
         self.change(trunk, |status| {
             status.calls.truncate(RECENT - 1);
             status.calls.push_front(outcome);
+            status.called_at = Some(Instant::now());
         });
     }
 

@@ -6,20 +6,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, join_all};
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
 use plenary_directory::changes::Topic;
 use plenary_directory::model::{Node, NodeId, NodeStatus};
 use plenary_directory::state::{CallCommand, CallId, Command, State, TelephoneCall};
+use plenary_telephone::Role;
 use sha2::{Digest, Sha256};
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::Services;
 
 /// How long each candidate leaves a call to the one before it, and how soon a proposal is repeated.
 const TURN: Duration = Duration::from_secs(1);
+
+/// A node that has not been declared down this long after its supposed exit is alive.
+const EXIT_TRUSTED: Duration = Duration::from_secs(10);
 
 /// A node and its epoch.
 type Run = (NodeId, u64);
@@ -43,6 +47,8 @@ pub(super) struct Succession {
     ended: BTreeSet<CallId>,
     /// When to propose the takeover or the end of a call.
     due: BTreeMap<CallId, Instant>,
+    /// The same by time. Entries that `due` no longer has are skipped.
+    wakes: BTreeSet<(Instant, CallId)>,
     proposals: FuturesUnordered<BoxFuture<'static, CallId>>,
     proposed: BTreeSet<CallId>,
     /// The processes that are watched, and whether each has ended. That is known long before a node is declared down.
@@ -63,6 +69,7 @@ impl Succession {
             served: BTreeMap::new(),
             ended: BTreeSet::new(),
             due: BTreeMap::new(),
+            wakes: BTreeSet::new(),
             proposals: FuturesUnordered::new(),
             proposed: BTreeSet::new(),
             watched: BTreeMap::new(),
@@ -79,21 +86,29 @@ impl Succession {
     pub(super) fn end(&mut self, call: CallId) {
         if self.state.telephone_call(call).is_some() {
             self.ended.insert(call);
-            self.due.insert(call, Instant::now());
+            self.schedule(call, Instant::now());
         } else {
             // If its start is still committed, it is deleted as a call that nobody serves.
             self.served.remove(&call);
         }
     }
 
-    /// Whether this node takes new calls.
-    pub(super) fn is_serving(&self) -> bool {
-        self.candidates().any(|node| node.id == self.services.node)
+    /// The lowest id registers, so that a node which joins the cluster changes nothing.
+    pub(super) fn role(&self) -> Role {
+        match self.candidates().position(|node| node.id == self.services.node) {
+            Some(0) => Role::Registering,
+            Some(_) => Role::Serving,
+            None => Role::Draining,
+        }
     }
 
-    /// The lowest id registers, so that a node which joins the cluster changes nothing.
-    pub(super) fn registers(&self) -> bool {
-        self.candidates().next().is_some_and(|node| node.id == self.services.node)
+    /// Deletes the calls that have ended, for a node that stops.
+    pub(super) async fn finish(self) {
+        let Self { ended, served, services, .. } = self;
+        let ends =
+            ended.iter().filter_map(|call| Some(CallCommand::End { call: *call, generation: *served.get(call)? }));
+        join_all(ends.map(|end| services.directory.propose(None, Command::TelephoneCall(end))).collect::<Vec<_>>())
+            .await;
     }
 
     pub(super) fn has_successor(&self) -> bool {
@@ -102,15 +117,21 @@ impl Succession {
 
     /// Waits for the next change. This is cancel-safe.
     pub(super) async fn next(&mut self) -> Vec<Duty> {
-        let due = self.due.values().min().copied();
+        let due = self.wakes.first().map(|(at, _)| *at);
         let mut touched = BTreeSet::new();
         let concerns_all = tokio::select! {
             Ok(()) = self.calls.changed() => false,
             Ok(()) = self.nodes.changed() => true,
-            Some(run) = self.exits.next() => self.watched.insert(run, true).is_some(),
+            Some(run) = self.exits.next() => {
+                if self.watched.remove(&run) == Some(false) {
+                    self.watched.insert(run, true);
+                    self.exits.push(sleep(EXIT_TRUSTED).map(move |()| run).boxed());
+                }
+                true
+            }
             Some(call) = self.proposals.next() => {
                 self.proposed.remove(&call);
-                self.due.insert(call, Instant::now() + TURN);
+                self.schedule(call, Instant::now() + TURN);
                 false
             }
             () = sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => false,
@@ -119,7 +140,10 @@ impl Succession {
         let (state, now) = (self.services.directory.read_local(), Instant::now());
         let before = std::mem::replace(&mut self.state, Arc::clone(&state));
         touched.extend(state.telephone_calls_changed_since(&before).map(|(call, ..)| *call));
-        touched.extend(self.due.iter().filter(|(_, due)| **due <= now).map(|(call, _)| *call));
+        while let Some((_, call)) = self.wakes.first().copied().filter(|(at, _)| *at <= now) {
+            self.wakes.pop_first();
+            touched.extend(self.due.contains_key(&call).then_some(call));
+        }
         if concerns_all {
             touched.extend(state.telephone_calls().map(|call| call.id));
             self.watched.retain(|(node, epoch), _| state.is_current(*node, *epoch));
@@ -127,6 +151,11 @@ impl Succession {
             registrar.into_iter().for_each(|run| self.watch(run));
         }
         touched.into_iter().flat_map(|call| self.examine(now, call, state.telephone_call(call))).collect()
+    }
+
+    fn schedule(&mut self, call: CallId, at: Instant) {
+        self.due.insert(call, at);
+        self.wakes.insert((at, call));
     }
 
     fn examine(&mut self, now: Instant, id: CallId, call: Option<&TelephoneCall>) -> Vec<Duty> {
@@ -154,7 +183,7 @@ impl Succession {
         };
         let due = due.unwrap_or(now + TURN * turn);
         if due > now {
-            self.due.insert(id, due);
+            self.schedule(id, due);
         } else if self.proposed.insert(id) {
             let directory = Arc::clone(&self.services.directory);
             self.proposals.push(Box::pin(async move {

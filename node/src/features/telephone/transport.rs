@@ -22,7 +22,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
-use super::status::Status;
+use super::status::{Outcome, Status};
 use crate::certificates::Certificates;
 use crate::workers::driver::reachability::Reachability;
 
@@ -161,14 +161,18 @@ impl Transports {
         if self.reachability.take_probe(datagram) {
             return None;
         }
-        if !trunks.iter().any(|trunk| trunk.has(peer.ip())) {
+        let is_invite = datagram.starts_with(b"INVITE ");
+        let Some(trunk) = trunks.iter().find(|trunk| trunk.has(peer.ip())) else {
             self.foreign.increment(1);
-            if datagram.starts_with(b"INVITE ") {
+            if is_invite {
                 *self.status.stranger.lock() = Some(peer.ip());
             }
             return None;
-        }
+        };
         let message = SipMessage::from_datagram(datagram);
+        if is_invite && message.is_none() {
+            self.status.note_call(&trunk.name, Outcome::Unusable("its INVITE is not valid SIP"));
+        }
         // Line breaks alone keep a NAT open.
         self.malformed.increment(u64::from(message.is_none() && !datagram.trim_ascii().is_empty()));
         Some(Event::Message(Flow { transport: Transport::Udp, peer }, message?))

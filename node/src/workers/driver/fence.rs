@@ -25,7 +25,7 @@ pub struct Fence {
 
 impl Fence {
     /// Closes the fence if `now` is too long after `due`.
-    pub(crate) fn check(&self, due: Instant, now: Instant) {
+    pub(super) fn check(&self, due: Instant, now: Instant) {
         if now.saturating_duration_since(due) > MAX_LATENESS && !self.is_closed.swap(true, Ordering::AcqRel) {
             self.closed.notify_one();
         }

@@ -73,15 +73,16 @@ impl Microphone {
         if starts_at > now + MAX_AHEAD {
             return Vec::new();
         }
+        let (per_tick, gap) = (rate / CLOCK_RATE, self.gap_before(now, packet.timestamp));
+        let is_concealed = follows_loss && gap > 0 && gap as usize <= LONGEST_MS * CLOCK_RATE / 1_000;
         // A tick has 125 µs. The rest allows for a fast clock.
-        self.ends_at = Some(starts_at + Duration::from_micros(120) * ticks);
-        let per_tick = rate / CLOCK_RATE;
-        let gap = self.gap_before(now, packet.timestamp);
+        self.ends_at =
+            Some(starts_at + Duration::from_micros(120) * (ticks + if is_concealed { gap.max(80) } else { 0 }));
         self.last = Some((now, packet.timestamp.wrapping_add(ticks)));
         self.position += u64::from(gap) + u64::from(ticks);
         self.encoding.take_if(|encoding| encoding.rate != rate);
         let Encoding { encoder, concealment, unsent, .. } = self.encoding.get_or_insert_with(|| Encoding::new(rate));
-        if follows_loss && gap as usize <= LONGEST_MS * CLOCK_RATE / 1_000 {
+        if is_concealed {
             unsent.extend(concealment.conceal(gap as usize * per_tick));
         } else if gap > 0 {
             unsent.clear();

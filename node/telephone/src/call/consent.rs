@@ -57,20 +57,25 @@ impl Consents {
         } else if !status.needs_answer && before.is_some_and(|before| before != status) {
             self.set_open(player, |open| open.retain(|one| *one != subject));
         }
-        if let Some(agrees) = status.answer.filter(|_| status.is_running && !status.needs_answer && !is_known) {
+        // Stored captions need the consent too, without a recording.
+        let matters = status.is_running || before.is_some_and(|before| before.answer != status.answer);
+        if let Some(agrees) = status.answer.filter(|_| matters && !status.needs_answer && !is_known) {
             player.say(subject.prompts()[if agrees { 1 } else { 2 }]);
         }
     }
 
     /// Lets the caller change their answers.
     pub(super) fn ask_again(&mut self, player: &mut Player) {
-        let is_running = |subject: &Subject| self.statuses[*subject as usize].is_some_and(|status| status.is_running);
-        let running: Vec<Subject> = [Subject::Recording, Subject::Stream].into_iter().filter(is_running).collect();
-        if running.is_empty() {
+        let mut subjects = vec![Subject::Recording, Subject::Stream];
+        subjects.retain(|subject| {
+            let status = self.statuses[*subject as usize].unwrap_or_default();
+            status.is_running || status.needs_answer || *subject == Subject::Recording && status.answer.is_some()
+        });
+        if subjects.is_empty() {
             player.say(Prompt::RecordingDeclined);
         }
         self.open.clear();
-        self.set_open(player, |open| *open = running);
+        self.set_open(player, |open| *open = subjects);
     }
 
     /// The request with the answer to the question that was asked, if there is one.

@@ -29,8 +29,9 @@ const REPEAT_WELCOME: Duration = Duration::from_secs(20);
 const REPEAT_WAITING: Duration = Duration::from_mins(1);
 /// The check of a code takes this long only if the trunk's attempts are being slowed.
 const SLOW_CHECK: Duration = Duration::from_secs(2);
-/// The limits for entering a code, for reconnecting, for waiting, and for a whole call.
+/// The limits for entering a code, for its turn, for reconnecting, for waiting, and for a whole call.
 const MAX_MENU: Duration = Duration::from_mins(2);
+const MAX_CHECKING: Duration = Duration::from_mins(15);
 const MAX_CONNECTING: Duration = Duration::from_mins(2);
 const MAX_WAITING: Duration = Duration::from_hours(3);
 const MAX_CALL: Duration = Duration::from_hours(24);
@@ -99,6 +100,8 @@ pub(super) struct Menu {
     wrong_codes: u8,
     star_at: Option<Instant>,
     is_muted: bool,
+    /// Whether the caller has muted themselves. They are told only once a takeover could not undo it.
+    is_muting: bool,
     /// Whether the caller has asked to unmute, and the meeting has not decided yet.
     is_unmuting: bool,
     /// Whether the connection continues a session, which has its tracks already.
@@ -119,6 +122,7 @@ impl Menu {
             wrong_codes: 0,
             star_at: None,
             is_muted: seated == Some(true),
+            is_muting: false,
             is_unmuting: false,
             is_resumed: false,
             consents: Consents::default(),
@@ -178,6 +182,7 @@ impl Menu {
                 if key == '#' || digits.len() == CODE_LENGTH {
                     let code = std::mem::take(digits);
                     (self.stage, self.repeat_at) = (Stage::Checking, Some(now + SLOW_CHECK));
+                    self.deadline = now + MAX_CHECKING;
                     self.output(CallOutput::Join(code));
                 }
             }
@@ -348,7 +353,8 @@ impl Menu {
         }
     }
 
-    /// Handles a mute by a host, by a rule for the entry, or for lack of a permission.
+    /// Handles a mute by a host, by a rule for the entry, or for lack of a permission. The meeting remembers it for a
+    /// takeover until the caller publishes again.
     fn handle_muted(&mut self) {
         if !self.is_muted {
             self.player.say(if self.is_unmuting { Prompt::CannotUnmute } else { Prompt::Muted });
@@ -358,7 +364,12 @@ impl Menu {
 
     fn toggle_mute(&mut self) {
         self.set_muted(!self.is_muted);
-        if self.is_muted {
+        self.is_muting = self.is_muted;
+        self.publish();
+    }
+
+    pub(super) fn handle_mute_stored(&mut self) {
+        if std::mem::take(&mut self.is_muting) {
             self.player.say(Prompt::Muted);
         }
     }
@@ -366,7 +377,6 @@ impl Menu {
     fn set_muted(&mut self, is_muted: bool) {
         (self.is_muted, self.is_unmuting) = (is_muted, !is_muted);
         self.output(CallOutput::Muted(is_muted));
-        self.publish();
     }
 
     fn publish(&mut self) {

@@ -62,21 +62,22 @@ impl Local {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct CallKey(u64);
 
-/// Why this node takes no call.
+/// This node's part in its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Busy {
-    Full,
-    /// It is being drained, so the trunk should try another node.
-    Leaving,
+pub enum Role {
+    /// It takes calls, and registers the accounts.
+    Registering,
+    Serving,
+    /// Trunks should send new calls to other nodes.
+    Draining,
+    /// It has no quorum, so other nodes may have taken over its calls. It sends no re-INVITE, and takes no call.
+    Isolated,
 }
 
 /// The RTP ports of a node.
 pub trait Ports {
-    /// Opens a port for a new call, until [`AgentOutput::Ended`].
-    ///
-    /// # Errors
-    /// If the call must be refused.
-    fn open(&mut self, call: CallKey) -> Result<u16, Busy>;
+    /// Opens a port for a new call, until [`AgentOutput::Ended`]. `None` if the node is full.
+    fn open(&mut self, call: CallKey) -> Option<u16>;
 }
 
 pub enum AgentInput {
@@ -85,8 +86,7 @@ pub enum AgentInput {
     Closed(Flow),
     /// The same trunks, with new addresses.
     Trunks(Arc<[Arc<Trunk>]>),
-    /// Whether this node is the one that registers the accounts.
-    Registers(bool),
+    Role(Role),
     HangUp(CallKey),
     /// Asks the trunk whether a call still exists.
     Probe(CallKey),
@@ -102,7 +102,7 @@ pub enum AgentOutput {
         host: Option<String>,
         bytes: Bytes,
     },
-    /// A call is established, or its dialog has changed.
+    /// The trunk has confirmed a new call or a takeover, or the dialog has changed.
     Confirmed {
         call: CallKey,
         dialog: Box<Dialog>,
@@ -173,7 +173,9 @@ pub struct Agent {
     registrations: BTreeMap<usize, Registration>,
     legs: BTreeMap<CallKey, Leg>,
     by_tag: HashMap<String, CallKey>,
-    unconfirmed: BTreeSet<CallKey>,
+    /// The calls over connections, and those over UDP, whose forged INVITEs must not displace the others.
+    unconfirmed: [BTreeSet<CallKey>; 2],
+    role: Role,
     last_key: u64,
     next_scan: Instant,
 }
@@ -189,7 +191,8 @@ impl Agent {
             registrations: BTreeMap::new(),
             legs: BTreeMap::new(),
             by_tag: HashMap::new(),
-            unconfirmed: BTreeSet::new(),
+            unconfirmed: Default::default(),
+            role: Role::Serving,
             last_key: 0,
             next_scan: now,
         }
@@ -205,8 +208,9 @@ impl Agent {
                 self.context.transactions.handle_closed(now, flow);
             }
             AgentInput::Trunks(trunks) => self.trunks = trunks,
-            AgentInput::Registers(registers) => self.set_registers(registers),
+            AgentInput::Role(role) => self.set_role(role),
             AgentInput::HangUp(call) => self.with_leg(call, |leg, context, _| leg.hang_up(context, Ending::Node)),
+            AgentInput::Probe(_) if self.role == Role::Isolated => {}
             AgentInput::Probe(call) => self.with_leg(call, |leg, context, _| leg.invite(context, None)),
             AgentInput::Release(call) => self.remove(call),
         }
@@ -221,7 +225,7 @@ impl Agent {
         ports: &mut impl Ports,
     ) {
         self.context.now = now;
-        if !self.trunks.iter().any(|trunk| trunk.has(source.peer.ip())) {
+        if !self.trunks.iter().any(|trunk| trunk.accepts(source)) {
             return;
         }
         match message {
@@ -231,15 +235,18 @@ impl Agent {
         self.handle_outcomes();
     }
 
-    /// Continues a call of another node, with a re-INVITE that names this node and its RTP port. `generation` counts the
-    /// call's takeovers. Returns `None` if this node does not have the trunk.
-    pub fn take_over(&mut self, now: Instant, dialog: Dialog, generation: u32, port: u16) -> Option<CallKey> {
+    /// Continues a call of another node, with a re-INVITE that names this node and its RTP port, or hangs up if there is
+    /// no port. `generation` counts the call's takeovers. Returns `None` if this node does not have the trunk.
+    pub fn take_over(&mut self, now: Instant, dialog: Dialog, generation: u32, port: Option<u16>) -> Option<CallKey> {
         self.context.now = now;
         let trunk =
             self.trunks.iter().position(|one| one.name == dialog.trunk && one.has(dialog.next_hop.peer.ip()))?;
         let call = self.new_key();
-        self.insert(call, Leg::taken_over(call, trunk, dialog, generation, port));
-        self.with_leg(call, |leg, context, _| leg.invite(context, None));
+        self.insert(call, Leg::taken_over(call, trunk, dialog, generation, port.unwrap_or_default()));
+        self.with_leg(call, |leg, context, _| match port {
+            Some(_) => leg.invite(context, None),
+            None => leg.hang_up(context, Ending::Node),
+        });
         Some(call)
     }
 
@@ -255,7 +262,10 @@ impl Agent {
 
     #[cfg(test)]
     pub(super) fn remembered(&self) -> usize {
-        self.legs.len() + self.by_tag.len() + self.unconfirmed.len() + self.context.transactions.count()
+        self.legs.len()
+            + self.by_tag.len()
+            + self.unconfirmed.iter().flatten().count()
+            + self.context.transactions.count()
     }
 
     fn handle_timeout(&mut self) {
@@ -268,11 +278,15 @@ impl Agent {
         for (trunk, registration) in &mut self.registrations {
             registration.handle_timeout(&mut self.context, &self.trunks[*trunk]);
         }
-        let due: Vec<CallKey> = self.legs.iter().filter(|(_, leg)| leg.is_due(now)).map(|(call, _)| *call).collect();
+        let may_invite = self.role != Role::Isolated;
+        let due: Vec<CallKey> =
+            self.legs.iter().filter(|(_, leg)| leg.is_due(now, may_invite)).map(|(call, _)| *call).collect();
         due.into_iter().for_each(|call| self.with_leg(call, |leg, context, _| leg.handle_timeout(context)));
     }
 
-    fn set_registers(&mut self, registers: bool) {
+    fn set_role(&mut self, role: Role) {
+        self.role = role;
+        let registers = role == Role::Registering;
         for (trunk, _) in self.trunks.iter().enumerate().filter(|(_, trunk)| trunk.account.is_some()) {
             let status = match (registers, self.registrations.contains_key(&trunk)) {
                 (true, false) => {
@@ -333,6 +347,10 @@ impl Agent {
             }
             (Method::Cancel, _) => (NO_SUCH_CALL, vec![]),
             (_, None) if tag.is_some() => (NO_SUCH_CALL, vec![]),
+            // RFC 3261 §11.2: OPTIONS gets the status that an INVITE would, which is how trunks find nodes in service.
+            (Method::Options | Method::Invite, None) if matches!(self.role, Role::Draining | Role::Isolated) => {
+                (UNAVAILABLE, vec![])
+            }
             (Method::Options, _) => (OK, allowed()),
             _ if !unsupported.is_empty() => {
                 ((420, "Bad Extension"), vec![(HeaderName::Unsupported, unsupported.join(", "))])
@@ -357,14 +375,18 @@ impl Agent {
         let is_named = |trunk: &Trunk| {
             trunk.account.as_ref().is_some_and(|one| one.username == user) || trunk.number(&user).is_some()
         };
-        let candidates = self.trunks.iter().enumerate().filter(|(_, trunk)| trunk.has(source.peer.ip()));
+        let candidates = self.trunks.iter().enumerate().filter(|(_, trunk)| trunk.accepts(source));
         let (index, trunk) = candidates.min_by_key(|(_, trunk)| !is_named(trunk)).expect("the source is a trunk's");
         let (trunk, call) = (Arc::clone(trunk), self.new_key());
         let leg = Leg::answer(&mut self.context, call, (index, &trunk), source, invite, ports)?;
+        if leg.is_gone() {
+            return Ok(());
+        }
         self.insert(call, leg);
-        self.unconfirmed.insert(call);
-        if let Some(oldest) = self.unconfirmed.first().filter(|_| self.unconfirmed.len() > MAX_UNCONFIRMED) {
-            self.with_leg(*oldest, |leg, context, _| leg.abandon(context));
+        let unconfirmed = &mut self.unconfirmed[usize::from(source.transport == Transport::Udp)];
+        unconfirmed.insert(call);
+        if let Some(oldest) = unconfirmed.first().copied().filter(|_| unconfirmed.len() > MAX_UNCONFIRMED) {
+            self.with_leg(oldest, |leg, context, _| leg.abandon(context));
         }
         Ok(())
     }
@@ -375,12 +397,13 @@ impl Agent {
     }
 
     fn insert(&mut self, call: CallKey, leg: Leg) {
+        self.next_scan = self.next_scan.max(self.context.now);
         self.by_tag.insert(leg.dialog.own_tag.clone(), call);
         self.legs.insert(call, leg);
     }
 
     fn remove(&mut self, call: CallKey) {
-        self.unconfirmed.remove(&call);
+        self.unconfirmed.iter_mut().for_each(|calls| _ = calls.remove(&call));
         // A call that came back from another node has a new key, and the same tag.
         if let Some(leg) = self.legs.remove(&call).filter(|leg| self.by_tag.get(&leg.dialog.own_tag) == Some(&call)) {
             self.by_tag.remove(&leg.dialog.own_tag);
@@ -394,7 +417,7 @@ impl Agent {
         if leg.is_gone() {
             self.remove(call);
         } else if leg.is_confirmed() {
-            self.unconfirmed.remove(&call);
+            self.unconfirmed.iter_mut().for_each(|calls| _ = calls.remove(&call));
         }
     }
 }

@@ -89,6 +89,12 @@ impl Dialog {
         })
     }
 
+    /// The address to which this call's requests go.
+    #[must_use]
+    pub const fn peer(&self) -> IpAddr {
+        self.next_hop.peer.ip()
+    }
+
     pub(super) fn is_too_large(&self) -> bool {
         serde_json::to_vec(self).is_ok_and(|bytes| bytes.len() > MAX_BYTES)
     }

@@ -22,7 +22,9 @@ impl SipMessage {
     }
 
     fn checked(message: Message) -> Option<Self> {
-        validate(&message).iter().all(sipx_sip::Finding::is_repairable).then_some(Self(message))
+        // A quoted string may have an escaped NUL, but the library builds no response with one.
+        let has_nul = message.headers().iter().any(|header| header.raw_value().contains(&0));
+        (!has_nul && validate(&message).iter().all(sipx_sip::Finding::is_repairable)).then_some(Self(message))
     }
 }
 

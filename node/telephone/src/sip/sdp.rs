@@ -95,17 +95,24 @@ impl MediaPlan {
             (false, true) => Direction::RecvOnly,
             (false, false) => Direction::Inactive,
         };
-        self.lines(port, direction)
+        self.lines(port, &[self.codec], direction)
     }
 
     /// This node's m-lines in an offer that changes nothing but perhaps the port.
     pub(super) fn offer(&self, port: u16) -> String {
-        self.lines(port, Direction::SendRecv)
+        self.lines(port, &[self.codec], Direction::SendRecv)
     }
 
-    fn lines(&self, port: u16, direction: Direction) -> String {
+    /// RFC 3261 §14.2: a trunk that asks for an offer may need another codec, as after a transfer.
+    pub(super) fn open_offer(&self, port: u16) -> String {
+        let mut codecs = Codec::ALL;
+        codecs.sort_by_key(|codec| *codec != self.codec);
+        self.lines(port, &codecs, Direction::SendRecv)
+    }
+
+    fn lines(&self, port: u16, codecs: &[Codec], direction: Direction) -> String {
         let crypto = self.srtp.map(|srtp| (srtp.tag, srtp.own_key));
-        let audio = audio_lines(port, &self.protocol, &[self.codec], self.events, crypto, direction);
+        let audio = audio_lines(port, &self.protocol, codecs, self.events, crypto, direction);
         format!("{}{audio}{}", self.refused[0], self.refused[1])
     }
 }

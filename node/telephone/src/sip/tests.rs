@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use crate::audio::testing::start;
 use crate::{
-    Account, Agent, AgentInput, AgentOutput, Busy, CallKey, Dialog, Ending, Flow, Local, Number, Ports,
-    RegistrationStatus, SipMessage, Transport, Trunk,
+    Account, Agent, AgentInput, AgentOutput, CallKey, Dialog, Ending, Flow, Local, Number, Ports, RegistrationStatus,
+    Role, SipMessage, Transport, Trunk,
 };
 
 const PBX: &str = "192.0.2.1:5060";
@@ -25,10 +25,10 @@ struct Node {
     tag: String,
 }
 
-struct Capacity(Result<u16, Busy>);
+struct Capacity(Option<u16>);
 
 impl Ports for Capacity {
-    fn open(&mut self, _: CallKey) -> Result<u16, Busy> {
+    fn open(&mut self, _: CallKey) -> Option<u16> {
         self.0
     }
 }
@@ -69,7 +69,7 @@ impl Node {
             agent: Agent::new(now, local, [Arc::new(trunk)].into(), [number; 32]),
             now,
             source: Flow { transport: Transport::Udp, peer: PBX.parse().unwrap() },
-            ports: Capacity(Ok(20_000 + u16::from(number))),
+            ports: Capacity(Some(20_000 + u16::from(number))),
             sent: Vec::new(),
             events: Vec::new(),
             tag: String::new(),
@@ -214,10 +214,11 @@ fn a_re_invite_changes_the_port_unless_it_is_unusable() {
 #[test]
 fn strangers_get_nothing_and_refusals_leave_no_state() {
     let mut node = Node::new(1);
-    for (busy, status) in [(Busy::Full, "486"), (Busy::Leaving, "503")] {
-        node.ports.0 = Err(busy);
-        assert!(node.request("INVITE", 1, "", OFFER).starts_with(&format!("SIP/2.0 {status}")));
-    }
+    node.input(AgentInput::Role(Role::Draining));
+    assert!(["INVITE", "OPTIONS"].iter().all(|method| node.request(method, 1, "", OFFER).starts_with("SIP/2.0 503")));
+    node.input(AgentInput::Role(Role::Serving));
+    node.ports.0 = None;
+    assert!(node.request("INVITE", 1, "", OFFER).starts_with("SIP/2.0 486"));
     assert!(node.request("INVITE", 1, "Require: 100rel\n", OFFER).contains("Unsupported: 100rel"));
     // Without `rport`, the response goes to the port in `Via`.
     node.source.peer.set_port(50_000);
@@ -277,7 +278,7 @@ fn successor(transport: Transport) -> (Node, String) {
     first.call(&format!("Record-Route: {route}, <sip:10.0.0.1;lr>\n"), OFFER, "");
     let stored = serde_json::to_string(&first.confirmed().1).unwrap();
     (second.tag, second.source.transport) = (first.tag, transport);
-    second.agent.take_over(second.now, serde_json::from_str(&stored).unwrap(), 1, 20_002).unwrap();
+    second.agent.take_over(second.now, serde_json::from_str(&stored).unwrap(), 1, Some(20_002)).unwrap();
     let invite = second.last();
     assert_eq!(
         (second.sent[0].0, header(&invite, "Route")),
@@ -326,7 +327,7 @@ fn a_call_whose_trunk_refuses_the_takeover_is_hung_up() {
 #[test]
 fn an_account_is_registered_refreshed_and_given_up() {
     let mut node = Node::new(1);
-    node.input(AgentInput::Registers(true));
+    node.input(AgentInput::Role(Role::Registering));
     let register = node.input(AgentInput::Timeout);
     assert!(
         register.starts_with("REGISTER sip:example.org ") && header(&register, "To") == "<sip:a%20b@example.org>",
@@ -345,14 +346,14 @@ fn an_account_is_registered_refreshed_and_given_up() {
     );
     assert_eq!((node.status(), node.wait(149)), (Some(RegistrationStatus::Registered), String::new()));
     assert!(node.wait(34).starts_with("REGISTER ") && node.status() == Some(RegistrationStatus::Unreachable));
-    node.input(AgentInput::Registers(false));
+    node.input(AgentInput::Role(Role::Serving));
     assert_eq!((node.status(), node.wait(600)), (Some(RegistrationStatus::Elsewhere), String::new()));
 }
 
 #[test]
 fn a_wrong_password_is_tried_ever_more_rarely() {
     let (mut node, mut attempts) = (Node::new(1), 0);
-    node.input(AgentInput::Registers(true));
+    node.input(AgentInput::Role(Role::Registering));
     for _ in 0..1_200 {
         let mut register = node.wait(1);
         attempts += u32::from(!register.is_empty());
@@ -361,4 +362,28 @@ fn a_wrong_password_is_tried_ever_more_rarely() {
         }
     }
     assert_eq!((attempts, node.status()), (11, Some(RegistrationStatus::Refused(401))));
+}
+
+#[test]
+fn an_isolated_node_leaves_its_calls_and_its_account_alone() {
+    let mut node = Node::new(1);
+    node.call("Supported: timer\nSession-Expires: 120\n", OFFER, "");
+    let (call, _) = node.confirmed();
+    node.input(AgentInput::Role(Role::Registering));
+    node.input(AgentInput::Role(Role::Isolated));
+    assert_eq!([node.wait(600), node.input(AgentInput::Probe(call))], ["", ""]);
+    node.input(AgentInput::Role(Role::Serving));
+    assert!(node.wait(1).starts_with("INVITE "));
+}
+
+#[test]
+fn a_message_that_could_not_be_answered_is_dropped() {
+    let invite = |name| {
+        let head = format!(
+            "INVITE sip:1@a SIP/2.0\nVia: SIP/2.0/UDP a;branch=z9hG4bK1\nFrom: <sip:2@a>;tag=a\nTo: \"{name}\" <sip:1@a>\n\
+             Call-ID: c\nCSeq: 1 INVITE\n"
+        );
+        SipMessage::from_datagram(with_body(&head, "").as_bytes()).is_some()
+    };
+    assert_eq!(["a", "a\\\0"].map(invite), [true, false]);
 }

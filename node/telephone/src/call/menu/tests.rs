@@ -108,14 +108,16 @@ fn the_menu_and_the_waiting_room_have_time_limits() {
 fn a_caller_is_told_that_they_are_unmuted_only_once_the_meeting_agrees() {
     let (mut caller, mute) = (Caller::inside(), json!({ "type": "mute", "source": "microphone", "muted": true }));
     assert_eq!(
-        caller.press("*6").hears(&[Muted]).did(),
+        caller.press("*6").hears(&[]).did(),
         "Muted(true) {type:publish,tracks:[{source:microphone,muted:true}]}"
     );
-    caller.press("*6").hears(&[]).frame(mute.clone()).member(json!({}), true).hears(&[CannotUnmute]);
+    caller.menu.handle_mute_stored();
+    caller.hears(&[Muted]).press("*6").hears(&[]).frame(mute.clone()).member(json!({}), true).hears(&[CannotUnmute]);
     assert!(caller.menu.is_muted());
     caller.frame(json!({ "type": "mute", "source": "microphone", "muted": false })).hears(&[AskedToUnmute]);
     assert!(caller.menu.is_muted(), "a host can only ask");
-    caller.press("*6").member(json!({}), false).hears(&[Unmuted]).frame(mute).hears(&[Muted]).did();
+    caller.press("*6").member(json!({}), false).hears(&[Unmuted]).did();
+    assert_eq!(caller.frame(mute).hears(&[Muted]).did(), "Muted(true)", "publishing would clear the host's mute");
     assert_eq!(caller.press("*").wait(4).press("6").did(), "", "the star is too old");
 }
 
@@ -148,7 +150,7 @@ fn a_key_answers_only_the_question_that_was_asked() {
             .did()
             .contains("recordings/consent,body:{consent:true}")
     );
-    caller.recording(Some("agreed")).recording(Some("agreed")).hears(&[RecordingAgreed]);
+    caller.recording(Some("agreed")).recording(Some("agreed")).hears(&[StreamQuestion, RecordingAgreed]);
 }
 
 #[test]
@@ -167,4 +169,17 @@ fn a_closed_session_is_reconnected_until_the_meeting_refuses() {
     assert_eq!(caller.wait(1).did(), "Disconnect Connect { muted: false }");
     caller.menu.handle_connected(caller.now, Err(Refusal::Removed));
     assert_eq!(caller.wait(1).hears(&[Removed, Goodbye]).wait(1).did(), "Disconnect Leave HangUp(Refused(Removed))");
+}
+
+#[test]
+fn consent_to_stored_captions_is_confirmed_and_can_be_withdrawn() {
+    let list = |consent: Option<&str>| json!({ "type": "recordings", "recordings": [], "consent": consent, "consent_needed": consent.is_none() });
+    let mut caller = Caller::inside();
+    caller
+        .frame(list(None))
+        .hears(&[RecordingQuestion])
+        .press("1")
+        .frame(list(Some("agreed")))
+        .hears(&[RecordingAgreed]);
+    assert!(caller.press("*7").hears(&[RecordingQuestion]).press("2").did().ends_with("{consent:false}}"));
 }

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use sipx_sip::session::{self, Answer, MinSe, Refresher, Session, SessionExpires};
 use sipx_sip::{HeaderName, Headers, Message, Method, Request, Response, TransactionKey};
 
-use super::{AgentOutput, Busy, CallKey, Context, Ending, Ports};
+use super::{AgentOutput, CallKey, Context, Ending, Ports};
 use crate::sip::dialog::{Dialog, SessionTimer};
-use crate::sip::message::{self, ALLOWED, Draft, Fields, NO_SUCH_CALL, NOT_ACCEPTABLE, OK, Status, UNAVAILABLE};
+use crate::sip::message::{self, ALLOWED, Draft, Fields, NO_SUCH_CALL, NOT_ACCEPTABLE, OK, Status};
 use crate::sip::sdp::{self, MediaPlan};
 use crate::sip::transactions::{Outcome, Owner};
 use crate::trunk::{Flow, Transport, Trunk};
@@ -65,6 +65,8 @@ pub(super) struct Leg {
     /// The CSeq of this node's pending re-INVITE.
     inviting: Option<u32>,
     attempts: u8,
+    /// The credentials of the latest request, which the ACK of an INVITE repeats (RFC 3261 §13.2.2.4).
+    credentials: Fields,
     /// When to send a re-INVITE: to refresh the session, to repeat a refused one, or because the trunk's refresh is late.
     invite_at: Option<Instant>,
 }
@@ -75,7 +77,7 @@ impl Leg {
         Self {
             call,
             trunk,
-            reported: Some(dialog.clone()),
+            reported: None,
             dialog,
             phase: Phase::TakingOver,
             port,
@@ -86,6 +88,7 @@ impl Leg {
             unacknowledged: None,
             inviting: None,
             attempts: 0,
+            credentials: Vec::new(),
             invite_at: None,
         }
     }
@@ -101,12 +104,9 @@ impl Leg {
     ) -> Result<Self, (Status, Fields)> {
         let dialog = Dialog::new(invite, source, trunk, context.local.ip, &mut context.random);
         let dialog = dialog.ok_or_else(|| ((400, "Missing Contact"), vec![]))?;
-        let mut leg = Self { phase: Phase::Answered, reported: None, ..Self::taken_over(call, index, dialog, 0, 0) };
+        let mut leg = Self { phase: Phase::Answered, ..Self::taken_over(call, index, dialog, 0, 0) };
         let mut fields = leg.adopt_request(context, trunk, invite)?;
-        leg.port = ports.open(call).map_err(|busy| match busy {
-            Busy::Full => ((486, "Busy Here"), vec![]),
-            Busy::Leaving => (UNAVAILABLE, vec![]),
-        })?;
+        leg.port = ports.open(call).ok_or_else(|| ((486, "Busy Here"), vec![]))?;
         let routes = invite.headers.get_all(&HeaderName::RecordRoute);
         fields.extend(routes.map(|route| (HeaderName::RecordRoute, message::text(&route.value()))));
         leg.note_request(source, invite);
@@ -126,8 +126,9 @@ impl Leg {
         message::value(&request.headers, &HeaderName::CallId).is_some_and(|id| id == self.dialog.call_id)
     }
 
-    pub(super) fn is_due(&self, now: Instant) -> bool {
-        self.unacknowledged.as_ref().map(|one| one.due).into_iter().chain(self.invite_at).any(|due| due <= now)
+    pub(super) fn is_due(&self, now: Instant, may_invite: bool) -> bool {
+        let due = self.unacknowledged.as_ref().map(|one| one.due).or_else(|| self.invite_at.filter(|_| may_invite));
+        due.is_some_and(|due| due <= now)
     }
 
     pub(super) fn handle_closed(&mut self, flow: Flow) {
@@ -253,6 +254,7 @@ impl Leg {
             Outcome::Response(response) if message::is_challenge(response) && self.attempts < MAX_ATTEMPTS => {
                 self.send_bye(context, Some((response, trunk)));
             }
+            Outcome::Unreachable if self.attempts == 1 => self.send_bye(context, None),
             Outcome::Response(_) | Outcome::Timeout | Outcome::Unreachable => self.phase = Phase::Gone,
         }
     }
@@ -281,14 +283,16 @@ impl Leg {
     }
 
     fn send(
-        &self,
+        &mut self,
         context: &mut Context,
         owner: Owner,
         mut draft: Draft,
         challenge: Option<(&Response, &Trunk)>,
     ) -> Option<()> {
+        self.credentials.clear();
         if let Some((response, trunk)) = challenge {
             draft = draft.authorised(response, trunk.account.as_ref()?, &mut context.random)?;
+            self.credentials.extend(draft.fields.last().cloned());
         }
         context.request(owner, self.flow(), &self.dialog.host, draft)
     }
@@ -352,12 +356,13 @@ impl Leg {
         let lines = match &self.dialog.media {
             Some(plan) if is_answer => Some(plan.answer(self.port)),
             _ if !is_invite => None,
-            Some(plan) => Some(plan.offer(self.port)),
+            Some(plan) => Some(plan.open_offer(self.port)),
             None => Some(sdp::first_offer(self.port, trunk.requires_srtp.then_some(self.dialog.own_key))),
         };
         let sdp = lines.map(|lines| self.describe(context, lines));
-        let response = message::response(&request, OK, &self.dialog.own_tag, fields, sdp);
-        let response = response.expect("the request was validated");
+        let Some(response) = message::response(&request, OK, &self.dialog.own_tag, fields, sdp) else {
+            return self.abandon(context);
+        };
         let (now, flow) = (context.now, message::response_flow(&request, source));
         let transaction = context.transactions.respond(now, flow, request, response.clone());
         if is_invite {
@@ -383,7 +388,7 @@ impl Leg {
         if is_first {
             self.dialog.refresh_target(&response.headers, trunk);
         }
-        let ack = self.dialog.draft(Method::Ack, message::sequence(&response.headers), vec![], None);
+        let ack = self.dialog.draft(Method::Ack, message::sequence(&response.headers), self.credentials.clone(), None);
         if let Some(ack) = ack.build(&context.local, self.flow().transport, &mut context.random) {
             context.transactions.transmit(self.flow(), Some(self.dialog.host.clone()), &Message::Request(ack));
         }
@@ -455,7 +460,9 @@ impl Leg {
     }
 
     fn report(&mut self, context: &mut Context) {
-        if self.phase == Phase::Confirmed && self.reported.as_ref() != Some(&self.dialog) {
+        if self.dialog.is_too_large() {
+            self.hang_up(context, Ending::Node);
+        } else if self.phase == Phase::Confirmed && self.reported.as_ref() != Some(&self.dialog) {
             self.reported = Some(self.dialog.clone());
             context
                 .outputs

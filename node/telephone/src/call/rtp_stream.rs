@@ -21,6 +21,8 @@ const FRAME_TICKS: u32 = 160;
 const WRAP: Duration = Duration::from_millis(65_536 * 10);
 /// A source that was not announced can be replaced after this much silence, as when a NAT changes its port.
 const RELATCH_AFTER: Duration = Duration::from_secs(1);
+/// A longer time without RTP is no packet loss.
+const PAUSE: Duration = Duration::from_millis(500);
 /// A call that has had no RTP for this long has one-way audio.
 const ONE_WAY_AFTER: Duration = Duration::from_secs(3);
 /// The key presses that are remembered. The packets of one can arrive after those of the next.
@@ -37,7 +39,7 @@ pub enum Reception {
     Foreign(IpAddr),
 }
 
-pub(super) struct Line {
+pub(super) struct RtpStream {
     trunk: Arc<Trunk>,
     media: MediaPlan,
     started: Instant,
@@ -51,6 +53,8 @@ pub(super) struct Line {
     /// Where RTP comes from, and therefore goes to (RFC 4961).
     source: Option<SocketAddr>,
     heard_at: Option<Instant>,
+    /// Whether the trunk has ever stopped sending for a while, as it does if it suppresses silence.
+    has_paused: bool,
     foreign: Option<IpAddr>,
     reordering: Reordering,
     /// Whether packets were lost since the last one with sound.
@@ -59,7 +63,7 @@ pub(super) struct Line {
     presses: VecDeque<(u32, u32)>,
 }
 
-impl Line {
+impl RtpStream {
     pub(super) fn new(now: Instant, trunk: Arc<Trunk>, media: MediaPlan, age: Duration, mut random: Random) -> Self {
         Self {
             trunk,
@@ -74,6 +78,7 @@ impl Line {
             random,
             source: None,
             heard_at: None,
+            has_paused: false,
             foreign: None,
             reordering: Reordering::default(),
             has_loss: false,
@@ -87,6 +92,10 @@ impl Line {
 
     pub(super) const fn heard_at(&self) -> Option<Instant> {
         self.heard_at
+    }
+
+    pub(super) fn has_stopped(&self, now: Instant) -> bool {
+        !self.has_paused && self.media.trunk_sends && self.heard_at.is_some_and(|at| now > at + PAUSE)
     }
 
     pub(super) fn reception(&self, now: Instant) -> Reception {
@@ -118,16 +127,11 @@ impl Line {
             self.foreign = Some(source.ip());
             return None;
         }
-        let is_free = match self.source {
-            Some(current) if current == self.media.remote => false,
-            Some(_) => self.heard_at.is_none_or(|at| now >= at + RELATCH_AFTER),
-            None => true,
-        };
-        // The announced address wins, so that no other device of the trunk's network can divert the call.
-        if !(self.source == Some(source) || source == self.media.remote || is_free && self.media.trunk_sends) {
+        if !self.may_be_source(now, source) {
             return None;
         }
         let packet = self.reader.read(now, contents)?;
+        self.has_paused |= self.heard_at.is_some_and(|at| now > at + PAUSE);
         (self.source, self.heard_at) = (Some(source), Some(now));
         // Events are the only dynamic format, and trunks disagree on whose number for it counts.
         let event = packet.payload.first_chunk::<4>().filter(|_| packet.payload_type >= 96).map(|event| event[0]);
@@ -137,6 +141,17 @@ impl Line {
         self.presses.truncate(RECENT_KEYS - 1);
         self.presses.push_front(press);
         key(event)
+    }
+
+    /// Sound goes to the source, so no other device of the trunk's networks may become it. Only the port may differ from
+    /// the announced address, unless that is a private one behind NAT, or SRTP proves the sender.
+    fn may_be_source(&self, now: Instant, source: SocketAddr) -> bool {
+        let announced = Some(self.media.remote).filter(|remote| self.trunk.has_media_at(remote.ip()));
+        let is_same_host = announced.or(self.source).is_none_or(|known| known.ip() == source.ip());
+        let is_silent = self.heard_at.is_none_or(|at| now >= at + RELATCH_AFTER);
+        let is_free = self.source.is_none() || self.source != announced && is_silent;
+        [self.source, announced].contains(&Some(source))
+            || is_free && self.media.trunk_sends && (is_same_host || self.media.srtp.is_some())
     }
 
     /// The next packet with sound, and whether any before it were lost.
@@ -190,10 +205,10 @@ mod tests {
     use super::*;
     use crate::audio::testing::start;
 
-    fn line(announced: &str) -> Line {
+    fn stream(announced: &str) -> RtpStream {
         let sdp = format!("v=0\no=- 1 1 IN IP4 {announced}\nc=IN IP4 {announced}\nm=audio 4000 RTP/AVP 0\n");
         let trunk = Trunk { networks: vec!["192.0.2.0/24".parse().unwrap()], ..Trunk::default() };
-        Line::new(
+        RtpStream::new(
             start(),
             Arc::new(trunk),
             MediaPlan::read(&sdp, [0; 30], false).unwrap(),
@@ -202,42 +217,42 @@ mod tests {
         )
     }
 
-    /// Where the line sends after a packet from `source`.
-    fn destination_after(line: &mut Line, source: &str) -> Option<String> {
-        line.handle_datagram(
-            line.started,
+    /// Where the stream sends after a packet from `source`.
+    fn destination_after(stream: &mut RtpStream, source: &str) -> Option<String> {
+        stream.handle_datagram(
+            stream.started,
             source.parse().unwrap(),
             &RtpWriter::new(None, 1, 0).write(0, false, 0, &[0]),
         );
-        let CallOutput::Rtp { destination, .. } = line.send(&[0.0; 160])? else { return None };
+        let CallOutput::Rtp { destination, .. } = stream.send(&[0.0; 160])? else { return None };
         Some(destination.to_string())
     }
 
     #[test]
     fn sound_follows_the_source_but_never_leaves_the_trunk() {
-        let mut line = line("198.51.100.1");
-        assert_eq!(destination_after(&mut line, "198.51.100.2:4000"), None);
-        assert_eq!(line.reception(line.started + ONE_WAY_AFTER), Reception::Foreign([198, 51, 100, 2].into()));
-        assert_eq!(destination_after(&mut line, "192.0.2.1:5000").as_deref(), Some("192.0.2.1:5000"));
-        assert_eq!(destination_after(&mut line, "192.0.2.9:5000").as_deref(), Some("192.0.2.1:5000"));
-        assert_eq!(line.reception(line.started), Reception::Works);
+        let mut stream = stream("198.51.100.1");
+        assert_eq!(destination_after(&mut stream, "198.51.100.2:4000"), None);
+        assert_eq!(stream.reception(stream.started + ONE_WAY_AFTER), Reception::Foreign([198, 51, 100, 2].into()));
+        assert_eq!(destination_after(&mut stream, "192.0.2.1:5000").as_deref(), Some("192.0.2.1:5000"));
+        assert_eq!(destination_after(&mut stream, "192.0.2.9:5000").as_deref(), Some("192.0.2.1:5000"));
+        assert_eq!(stream.reception(stream.started), Reception::Works);
     }
 
     #[test]
     fn the_announced_address_wins_against_another_device() {
-        let mut line = line("192.0.2.1");
-        let destinations =
-            ["192.0.2.9:1", "192.0.2.1:4000", "192.0.2.9:1"].map(|source| destination_after(&mut line, source));
-        assert_eq!(destinations.map(Option::unwrap), ["192.0.2.9:1", "192.0.2.1:4000", "192.0.2.1:4000"]);
+        let mut stream = stream("192.0.2.1");
+        let sources = ["192.0.2.9:1", "192.0.2.1:1", "192.0.2.1:4000", "192.0.2.1:1"];
+        let destinations = sources.map(|source| destination_after(&mut stream, source).unwrap());
+        assert_eq!(destinations, ["192.0.2.1:4000", "192.0.2.1:1", "192.0.2.1:4000", "192.0.2.1:4000"]);
     }
 
     #[test]
     fn each_press_counts_once_despite_loss_and_reordering() {
-        let (mut line, mut writer) = (line("192.0.2.1"), RtpWriter::new(None, 1, 0));
+        let (mut stream, mut writer) = (stream("192.0.2.1"), RtpWriter::new(None, 1, 0));
         let packets = [(1, 0), (1, 0), (1, 800), (1, 0), (1, 800), (11, 1_600), (16, 2_400)];
         let keys = packets.into_iter().filter_map(|(event, timestamp)| {
             let packet = writer.write(101, false, timestamp, &[event, 10, 0, 160]);
-            line.handle_datagram(line.started, line.media.remote, &packet)
+            stream.handle_datagram(stream.started, stream.media.remote, &packet)
         });
         assert_eq!(String::from_iter(keys), "11#");
     }
