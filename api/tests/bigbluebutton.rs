@@ -11,3 +11,4 @@ mod parameters;
 pub(crate) mod platform;
 mod recordings;
 mod settings;
+mod telephone;

@@ -44,6 +44,7 @@ mod scheduling;
 mod slides;
 mod standing;
 mod streams;
+mod telephone;
 mod usage;
 mod webhooks;
 mod webinars;

@@ -62,6 +62,10 @@ async fn play(kind: Kind, seed: u64) -> Outcome {
     }
     for _ in 0..STEPS {
         school.play(choice::any_step(&school.facts, &mut random)).await?;
+        // A call leaves nothing that later steps could use, so it takes no place among them.
+        if school.facts.meeting().call.present.contains(&school.facts.creator()) {
+            school.take(Step::Dial).await?;
+        }
     }
     school.play(choice::search(&school.facts, &mut random)).await?;
     school.search_last_notifications().await

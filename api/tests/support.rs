@@ -12,6 +12,7 @@ pub(crate) mod peers;
 pub(crate) mod recorder;
 pub(crate) mod socket;
 pub(crate) mod storage;
+pub(crate) mod telephone;
 pub(crate) mod text_jobs;
 pub(crate) mod unreliable;
 

@@ -111,6 +111,17 @@ impl Facts {
         if meeting.status == Status::Live || opens_room { self.admission(who, meeting, via) } else { Entry::Refused }
     }
 
+    /// What happens to somebody who calls a live meeting with its code. They have no invitation and no password.
+    pub(crate) fn entry_of_caller(&self, meeting: &Meeting) -> Entry {
+        if meeting.has(Limit::Locked) || meeting.has(Limit::NoGuests) && !self.kind.is_application() {
+            Entry::Refused
+        } else if [Limit::Password, Limit::Approval, Limit::WaitingRoom].into_iter().any(|limit| meeting.has(limit)) {
+            Entry::Waits
+        } else {
+            Entry::Enters
+        }
+    }
+
     /// The same, once the meeting is live.
     pub(crate) fn admission(&self, who: Person, meeting: &Meeting, via: Via) -> Entry {
         if meeting.blocked.contains(&who) {

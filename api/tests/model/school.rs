@@ -18,6 +18,7 @@ use crate::lti::platform::MockPlatform;
 use crate::support::World;
 use crate::support::applications::{PORTAL, signed, with_applications};
 use crate::support::campus::Campus;
+use crate::support::telephone::numbers;
 
 pub(crate) const TENANT: &str = "campus_123";
 pub(crate) const SITE: &str = "https://meet.example.org";
@@ -52,6 +53,7 @@ impl School {
         let (mut world, mut copy) = (with_applications(World::new()), World::new());
         world.settings.limits = Limits::NONE;
         world.settings.sends_mails = true;
+        world.settings.telephone_numbers = numbers();
         world.settings.url = Some(SITE.to_owned());
         world.settings.providers = std::iter::once(provider.registered()).collect();
         let lti = MockPlatform::new("https://lms.example.org");

@@ -14,6 +14,7 @@ mod secrets;
 mod sessions;
 mod slides;
 mod streams;
+mod telephone;
 mod webinars;
 
 use serde_json::json;
@@ -66,6 +67,9 @@ pub(crate) enum Step {
     Hesitate(Person),
     /// Joins with a page, whose first track is an unmuted microphone.
     Arrive(Person),
+    /// Somebody calls with the meeting's code, is admitted if they wait, and hangs up.
+    Dial,
+    ReplaceTelephoneCode,
     AddDevice(Person),
     Resume(Person),
     Leave(Person),
@@ -225,6 +229,8 @@ impl School {
             Step::Join(who, via) => self.attend(who, via).await,
             Step::Hesitate(who) => self.hesitate(who).await,
             Step::Arrive(who) => self.arrive(who).await,
+            Step::Dial => self.dial().await,
+            Step::ReplaceTelephoneCode => self.replace_telephone_code().await,
             Step::AddDevice(who) => self.add_device(who).await,
             Step::Resume(who) => self.resume(who).await,
             Step::Leave(who) => self.leave(who).await,

@@ -23,6 +23,10 @@ macro_rules! tours {
 
 tours! {
     a_public_webinar_has_a_registration_and_a_backstage in Single: [Register, PlanGroups, StartBackstage, End];
+    a_caller_is_a_guest_without_a_password in Series: [
+        Start, Dial, Set(Locked), Dial, Lift(Locked), Set(NoGuests), Dial, Lift(NoGuests), Set(Approval), Dial,
+        Lift(Approval), ReplaceTelephoneCode, End, Start, Set(HiddenAttendees), Join(Member, Page), Dial, Set(Password), Dial,
+    ];
     a_moved_person_is_out_with_every_client in Single: [
         Invite(Member), Start, Join(Member, Page), Join(Member, Viewer), Join(Member, Whep), Join(Guest, SocketIo),
         Join(AppUser, LiveKit), Publish, Record, Search(Guest), Move(Member), Move(AppUser), Knock(Member, Viewer),

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use futures_util::{SinkExt, StreamExt};
 use plenary_api::balance::Clients;
+use plenary_api::telephone::Callers;
 use plenary_directory::claims::SessionClaims;
 use serde_json::{Value, json};
 use tokio::io::AsyncWriteExt;
@@ -29,6 +30,7 @@ pub(crate) struct LiveServer {
     /// The clients that are connected to the server.
     pub(crate) clients: Clients,
     pub(crate) claims: SessionClaims,
+    pub(crate) callers: Callers,
     /// The task of the server. It stops when the test ends.
     pub(crate) tasks: JoinSet<()>,
 }
@@ -45,9 +47,9 @@ impl LiveServer {
         let server = world.server();
         let (router, clients, mut tasks) = (server.router(), server.clients(), JoinSet::new());
         world.peers.add(world.services.media.node().0, server.forwarded_requests());
-        let claims = server.session_claims();
+        let (claims, callers) = (server.session_claims(), server.callers());
         tasks.spawn(server.run(listener, stop.clone()));
-        Self { world: World { router, ..world }, url, stop, clients, claims, tasks }
+        Self { world: World { router, ..world }, url, stop, clients, claims, callers, tasks }
     }
 
     pub(crate) async fn connect(&self) -> Client {

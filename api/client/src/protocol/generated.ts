@@ -381,6 +381,8 @@ export interface Member {
   spotlighted_at?: string;
   /** Present while an attendee is invited on stage, or has accepted. */
   stage?: StageName;
+  /** The participant has joined by telephone. They have only audio, and `name` is a masked number until a host changes it. */
+  telephone?: boolean;
   /** The published tracks. */
   tracks: TrackInfo[];
   /** Show the participant as a guest: neither the organisation nor an application vouches for their name. Unlike `guest`, this includes users with a guest token, and excludes the WHIP and WHEP clients of other users. */
@@ -999,6 +1001,8 @@ export interface WaitingPerson {
   id: string;
   /** The name that the person joined with. */
   name: string;
+  /** The person has joined by telephone. */
+  telephone?: boolean;
   /** The person is a guest. */
   unverified?: boolean;
 }

@@ -215,6 +215,8 @@ export interface Routes {
   "POST api/meeting/{}/stream/stop": Streaming;
   "POST api/meeting/{}/stream/targets": Streaming;
   "DELETE api/meeting/{}/stream/targets/{}": Streaming;
+  "GET api/meeting/{}/telephone": MeetingTelephone;
+  "POST api/meeting/{}/telephone/code": MeetingTelephone;
   "POST api/meeting/{}/transfer": TransferredMeeting;
   "GET api/meeting/{}/waiting-room": WaitingRoom;
   "POST api/meeting/{}/waiting-room/admit": AffectedParticipants;
@@ -638,6 +640,8 @@ export interface CurrentUser {
   email: string | null;
   /** Whether the user has an account on this cluster, and can change its name and password. */
   has_password: boolean;
+  /** Present, and `true`, if the cluster has a telephone number, so that meetings can have `telephone_enabled`. */
+  has_telephone?: boolean;
   /** The language of the web client; `null` follows the browser. */
   language: string | null;
   name: string | null;
@@ -664,6 +668,22 @@ export interface DeniedRights {
 export interface Departure {
   left_at: string | null;
   participant_id: string;
+}
+
+/** How to join a meeting by telephone. */
+export interface DialIn {
+  /** Twelve digits, which the caller enters before `#`. They are the same for a whole series. */
+  code: string;
+  /** Never empty. */
+  numbers: DialInNumber[];
+}
+
+export interface DialInNumber {
+  /** Tells it from the other numbers, such as `Berlin`. May be empty. */
+  label: string;
+  number: string;
+  /** A `tel:` URL that calls the number and enters the code. */
+  url: string;
 }
 
 /** The whiteboard for the pages of a document. */
@@ -1514,6 +1534,10 @@ export interface Meeting {
   require_host_approval: boolean;
   started_at: string | null;
   status: MeetingState;
+  /** Present if the settings let people join by telephone. Webhook events and data exports don't have it. */
+  telephone?: DialIn;
+  /** Absent while it is `false`. */
+  telephone_enabled?: boolean;
   updated_at: string;
   /** People without an invitation wait until a host admits them. */
   waiting_room_enabled: boolean;
@@ -1583,6 +1607,8 @@ export interface MeetingDefaults {
   private_chat: PrivateChat;
   recording_access: RecordingAccess;
   recording_enabled: boolean;
+  /** Present, and `true`, if people can join by telephone. It has no lock: deny the right `admit_callers` instead. */
+  telephone_enabled?: boolean;
   waiting_room_enabled: boolean;
 }
 
@@ -1637,6 +1663,10 @@ export interface MeetingDetails {
   require_host_approval: boolean;
   started_at: string | null;
   status: MeetingState;
+  /** Present if the settings let people join by telephone. Webhook events and data exports don't have it. */
+  telephone?: DialIn;
+  /** Absent while it is `false`. */
+  telephone_enabled?: boolean;
   updated_at: string;
   /** People without an invitation wait until a host admits them. */
   waiting_room_enabled: boolean;
@@ -1706,6 +1736,11 @@ export interface MeetingRecordings {
 export interface MeetingStatusChange {
   id: string;
   status: MeetingState;
+}
+
+export interface MeetingTelephone {
+  /** `null` unless the meeting's settings let people join by telephone. */
+  telephone: DialIn | null;
 }
 
 export type MeetingType = 'instant' | 'scheduled' | 'recurring';
@@ -1947,6 +1982,8 @@ export interface Participant {
   /** Present while the participant is invited on a webinar's stage, or has accepted that. */
   stage?: StageName;
   status: ParticipantState;
+  /** Present, and `true`, for a person who has joined by telephone. */
+  telephone?: boolean;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
   unverified?: boolean;
   /** The user id; empty for guests. For people invited by email, this holds their address until they join. */
@@ -2003,6 +2040,8 @@ export interface Participation {
   /** Present while the participant is invited on a webinar's stage, or has accepted that. */
   stage?: StageName;
   status: ParticipantState;
+  /** Present, and `true`, for a person who has joined by telephone. */
+  telephone?: boolean;
   /** Present, and `true`, for a guest: neither the organisation nor an application vouches for the name. */
   unverified?: boolean;
   /** The user id; empty for guests. For people invited by email, this holds their address until they join. */
@@ -2915,8 +2954,8 @@ export interface Revocations {
   withdrawn_shares?: WithdrawnShare[];
 }
 
-/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. - `search_users`: Search the names and addresses of the tenant's users. Guests never can. - `erase_self`: Erase one's own account and data. - `rename_self`: Change the name of one's own account. */
-export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self' | 'rename_self';
+/** Something that a policy allows or forbids to each role.  - `host`: Be host, co-host or acting host. - `create_meetings`: Create meetings and LiveKit rooms. - `personal_room`: Have a personal room. - `invite_outsiders`: Invite addresses outside the organisation. - `admit_guests`: Allow guests in a meeting, and admit them from the waiting room. - `record`: Start and resume recordings. - `share_publicly`: Share a recording with anyone who has its link. - `encrypt`: Use end-to-end encryption. - `stream`: Stream meetings live. - `search_users`: Search the names and addresses of the tenant's users. Guests never can. - `erase_self`: Erase one's own account and data. - `rename_self`: Change the name of one's own account. - `admit_callers`: Let people join a meeting by telephone. */
+export type Right = 'host' | 'create_meetings' | 'personal_room' | 'invite_outsiders' | 'admit_guests' | 'record' | 'share_publicly' | 'encrypt' | 'stream' | 'search_users' | 'erase_self' | 'rename_self' | 'admit_callers';
 
 export type RoleName = 'host' | 'co_host' | 'presenter' | 'attendee';
 

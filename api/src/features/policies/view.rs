@@ -94,7 +94,7 @@ pub(crate) fn policy_of(state: &State, meeting: MeetingId, me: ParticipantId) ->
         rights: own
             .rights
             .iter()
-            .filter(|right| !Right::OF_ACCOUNTS.contains(right))
+            .filter(|right| !Right::OF_ACCOUNTS.contains(right) && **right != Right::AdmitCallers)
             .map(|right| right.name().to_owned())
             .collect(),
         locked: own.locked.iter().map(|setting| setting.name().to_owned()).collect(),

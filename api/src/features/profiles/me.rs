@@ -50,7 +50,11 @@ pub(super) async fn update(
 fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
     let profile = state.profile(&user.tenant, &user.id).cloned().unwrap_or_default();
     let has_password = state.account(&user.tenant, &user.id).is_some();
-    let policy = state.policy(&user.tenant).map(|policy| policy.for_role(role_of(state, user)));
+    let has_telephone = !app.settings.telephone_numbers.is_empty() && state.cluster_version() >= 6;
+    let mut policy = state.policy(&user.tenant).map(|policy| policy.for_role(role_of(state, user)));
+    if let Some(policy) = policy.as_mut().filter(|_| !has_telephone) {
+        policy.rights.remove(&Right::AdmitCallers);
+    }
     let User { id, tenant, name, email, user_type, picture, .. } = user.clone();
     CurrentUser {
         user_id: id,
@@ -65,7 +69,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
         has_password,
         cluster_version: state.cluster_version(),
         sends_mail: app.settings.sends_mails,
-        has_telephone: !app.settings.telephone_numbers.is_empty() && state.cluster_version() >= 6,
+        has_telephone,
         policy,
     }
 }

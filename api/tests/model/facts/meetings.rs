@@ -230,6 +230,8 @@ pub(crate) struct Meeting {
     pub(crate) started_at: usize,
     pub(crate) limits: BTreeSet<Limit>,
     pub(crate) password_set_at: usize,
+    /// The current telephone code is the last. Empty until the meeting is opened to callers.
+    pub(crate) telephone_codes: Vec<String>,
     /// What its platform has decided about the chat and the recording.
     pub(crate) has_chat_lock: bool,
     pub(crate) is_protected: bool,
