@@ -23,6 +23,7 @@ mod transport;
 
 use std::sync::Arc;
 
+use plenary_api::ports::media::Media;
 use plenary_api::ports::peers::Peers;
 use plenary_api::telephone::Callers;
 use plenary_directory::clock::Clock;
@@ -43,6 +44,7 @@ pub(crate) struct Services {
     pub(crate) clock: Clock,
     pub(crate) peers: Arc<dyn Peers>,
     pub(crate) callers: Callers,
+    pub(crate) media: Arc<dyn Media>,
     pub(crate) mailboxes: Vec<Mailbox>,
     pub(crate) fence: Arc<Fence>,
     /// The cluster's secret, which seals the records.

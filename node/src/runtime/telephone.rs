@@ -59,6 +59,7 @@ impl Parts {
             clock: self.raft.agreed_clock(),
             peers: self.peer_streams(StreamKind::Client),
             callers: server.callers(),
+            media: Arc::clone(&self.media) as _,
             mailboxes: self.workers.mailboxes().to_vec(),
             fence: Arc::clone(self.workers.fence()),
             secret: self.identity.keys().first_secret().as_bytes().to_vec(),
@@ -67,7 +68,7 @@ impl Parts {
             main: Handle::current(),
         };
         let reachability = Arc::clone(&self.workers.reachability);
-        let exchange = Exchange::new(services, config, (local, ports), self.certificates.clone(), reachability)?;
+        let exchange = Exchange::new(services, &self.config, (local, ports), self.certificates.clone(), reachability)?;
         tasks.spawn("telephone", |cancelled| exchange.run(cancelled));
         Ok(())
     }

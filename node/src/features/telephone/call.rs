@@ -3,7 +3,6 @@
 use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt;
@@ -21,6 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::Services;
+use super::capacity::Load;
 use super::guesses::Guesses;
 use super::record::{self, Record};
 use super::status::Outcome;
@@ -47,7 +47,7 @@ pub(super) enum Order {
 pub(super) struct Start {
     pub(super) services: Arc<Services>,
     pub(super) guesses: Arc<Guesses>,
-    pub(super) is_overloaded: Arc<AtomicBool>,
+    pub(super) load: Arc<Load>,
     pub(super) trunk: Arc<Trunk>,
     pub(super) probes: mpsc::Sender<CallKey>,
     pub(super) frames_since: Instant,
@@ -192,6 +192,7 @@ impl Driver {
         } else {
             self.input(CallInput::Timeout);
         }
+        self.start.load.count_thread();
         let reception = self.call.reception(now.into_std());
         if self.is_confirmed
             && reception != Reception::Unknown
@@ -252,11 +253,11 @@ impl Driver {
 
     fn join(&mut self, code: String) {
         let (callers, name) = (self.start.services.callers.clone(), self.record.borrow().dialog.name.clone());
-        let (guesses, is_overloaded) = (Arc::clone(&self.start.guesses), Arc::clone(&self.start.is_overloaded));
+        let (guesses, load) = (Arc::clone(&self.start.guesses), Arc::clone(&self.start.load));
         self.spawn(async move {
             guesses.take().await;
             // A caller costs little until they are in a meeting, so the node may have filled up since it answered.
-            let is_full = is_overloaded.load(Ordering::Relaxed);
+            let is_full = load.is_too_high();
             let seat = if is_full { Err(telephone::Refusal::Unavailable) } else { callers.join(&code, name).await };
             if matches!(seat, Err(telephone::Refusal::UnknownCode)) {
                 counter!("plenary_telephone_wrong_codes_total").increment(1);

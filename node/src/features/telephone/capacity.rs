@@ -1,30 +1,57 @@
 //! The calls of this node, and whether it has room for more.
 
+use std::cell::Cell;
 use std::collections::HashMap;
 use std::net::UdpSocket;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use metrics::{counter, gauge};
+use plenary_api::ports::media::WorkerStatus;
 use plenary_telephone::{CallKey, Ports};
-use tokio::runtime::RuntimeMetrics;
+use rustix::time::{ClockId, clock_gettime};
 use tokio::time::Instant;
 
 use super::RtpPorts;
+use crate::config::Config;
 
 const CALLS_PER_CORE: usize = 200;
-/// New callers are refused while the threads for calls are busy for this part of their time.
-const MAX_LOAD: f64 = 0.7;
 pub(super) const LOAD_INTERVAL: Duration = Duration::from_millis(500);
+
+thread_local! {
+    /// The CPU time of this thread that has been counted.
+    static COUNTED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+}
+
+/// The CPU time of calls. That of the whole process would include background jobs, which yield to them.
+#[derive(Debug, Default)]
+pub(super) struct Load {
+    /// Since the last measurement.
+    micros: AtomicU64,
+    is_too_high: AtomicBool,
+}
+
+impl Load {
+    /// Counts what the current thread has used since it last called this.
+    pub(super) fn count_thread(&self) {
+        let used = Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
+        let micros = used.as_micros().saturating_sub(COUNTED.replace(used).as_micros());
+        self.micros.fetch_add(u64::try_from(micros).unwrap_or_default(), Ordering::Relaxed);
+    }
+
+    pub(super) fn is_too_high(&self) -> bool {
+        self.is_too_high.load(Ordering::Relaxed)
+    }
+}
 
 pub(super) struct Capacity {
     ports: RtpPorts,
     max_calls: usize,
-    threads: RuntimeMetrics,
-    /// When the load was last measured, and how long the threads had been busy by then.
-    measured: (Instant, Duration),
-    pub(super) is_overloaded: Arc<AtomicBool>,
+    /// In cores; 0 means no limit.
+    max_load: f64,
+    measured_at: Instant,
+    pub(super) load: Arc<Load>,
     /// The ports of the calls that await their ACK. They don't count, so that forged INVITEs can't make the node busy.
     pub(super) answered: HashMap<CallKey, UdpSocket>,
     running: usize,
@@ -32,12 +59,13 @@ pub(super) struct Capacity {
 
 impl Capacity {
     /// Half of the ports are kept for the calls of a node that fails.
-    pub(super) fn new(ports: RtpPorts, max_calls: u32, threads: RuntimeMetrics) -> Self {
-        let wanted = if max_calls == 0 { CALLS_PER_CORE * threads.num_workers() } else { max_calls as usize };
-        let max_calls = wanted.min(ports.count().div_ceil(2));
+    pub(super) fn new(ports: RtpPorts, config: &Config, cores: usize) -> Self {
+        let configured = config.telephone.max_calls as usize;
+        let max_calls =
+            ports.count().div_ceil(2).min(if configured == 0 { CALLS_PER_CORE * cores } else { configured });
         gauge!("plenary_telephone_max_calls").set(max_calls as f64);
-        let (measured, is_overloaded) = ((Instant::now(), Duration::ZERO), Arc::default());
-        Self { ports, max_calls, threads, measured, is_overloaded, answered: HashMap::new(), running: 0 }
+        let (max_load, measured_at) = (cores as f64 * f64::from(config.media.soft_limit) / 100.0, Instant::now());
+        Self { ports, max_calls, max_load, measured_at, load: Arc::default(), answered: HashMap::new(), running: 0 }
     }
 
     pub(super) fn set_running(&mut self, count: usize) {
@@ -50,20 +78,22 @@ impl Capacity {
         (self.running + self.answered.len() < self.ports.count()).then(|| self.ports.open())?
     }
 
-    pub(super) fn measure_load(&mut self) {
-        let (now, workers) = (Instant::now(), self.threads.num_workers());
-        let busy: Duration = (0..workers).map(|worker| self.threads.worker_total_busy_duration(worker)).sum();
-        let (since, before) = std::mem::replace(&mut self.measured, (now, busy));
-        let load = busy.saturating_sub(before).div_duration_f64(now - since) / workers as f64;
-        self.is_overloaded.store(load > MAX_LOAD, Ordering::Relaxed);
+    /// Calls and media workers share the cores.
+    pub(super) fn measure_load(&mut self, workers: &[WorkerStatus]) {
+        let elapsed = std::mem::replace(&mut self.measured_at, Instant::now()).elapsed().max(LOAD_INTERVAL);
+        let calls = Duration::from_micros(self.load.micros.swap(0, Ordering::Relaxed)).div_duration_f64(elapsed);
+        let workers: f64 = workers.iter().map(|worker| f64::from(worker.load_percent) / 100.0).sum();
+        gauge!("plenary_telephone_cpu_cores").set(calls);
+        self.load.is_too_high.store(self.max_load > 0.0 && calls + workers > self.max_load, Ordering::Relaxed);
     }
 }
 
 impl Ports for Capacity {
     fn open(&mut self, call: CallKey) -> Option<u16> {
-        let has_room = self.running < self.max_calls && !self.is_overloaded.load(Ordering::Relaxed);
+        let has_room = self.running < self.max_calls && !self.load.is_too_high();
         let Some((socket, port)) = has_room.then(|| self.open_port()).flatten() else {
-            counter!("plenary_telephone_refused_total", "reason" => "full").increment(1);
+            let reason = if self.load.is_too_high() { "load" } else { "full" };
+            counter!("plenary_telephone_refused_total", "reason" => reason).increment(1);
             return None;
         };
         self.answered.insert(call, socket);

@@ -27,7 +27,7 @@ use super::succession::{Duty, Succession};
 use super::transport::{Event, Transports};
 use super::{RtpPorts, Services, SipPorts, settings};
 use crate::certificates::Certificates;
-use crate::config;
+use crate::config::Config;
 use crate::link::LinkThreads;
 use crate::workers::driver::reachability::Reachability;
 
@@ -70,12 +70,13 @@ struct Running {
 impl Exchange {
     pub(crate) fn new(
         services: Services,
-        config: &config::Telephone,
+        whole: &Config,
         (local, ports): (Local, SipPorts),
         certificates: Option<Arc<Certificates>>,
         reachability: Arc<Reachability>,
     ) -> anyhow::Result<Self> {
         let (services, started, threads) = (Arc::new(services), Instant::now(), LinkThreads::for_calls()?);
+        let config = &whole.telephone;
         let trunks: Trunks = settings::trunks(config)?.into_iter().map(Arc::new).collect();
         let connectors =
             config.trunks.iter().map(|one| settings::tls_client(one).map(|tls| TlsConnector::from(Arc::new(tls))));
@@ -92,7 +93,7 @@ impl Exchange {
             agent: Agent::new(started.into_std(), local, Arc::clone(&trunks), rand::random()),
             transports: Transports::new(ports, certificates, connectors, reachability, Arc::clone(&services.status)),
             succession: Succession::new(Arc::clone(&services)),
-            capacity: Capacity::new(rtp, config.max_calls, threads.handle().metrics()),
+            capacity: Capacity::new(rtp, whole, threads.handle().metrics().num_workers()),
             running: HashMap::new(),
             by_id: HashMap::new(),
             quorum_at: started,
@@ -130,7 +131,7 @@ impl Exchange {
                     Err(panic) => self.handle_finished(panic.id(), Some(Farewell::Refused(Refusal::Unavailable))),
                 },
                 _ = ticks.tick() => {
-                    self.capacity.measure_load();
+                    self.capacity.measure_load(&self.services.media.workers());
                     self.update_role();
                 }
                 () = sleep_until(due.unwrap_or(self.started)), if due.is_some() => {
@@ -257,7 +258,7 @@ impl Exchange {
         let start = Start {
             services: Arc::clone(&self.services),
             guesses: Arc::clone(&self.guesses[&trunk.name]),
-            is_overloaded: Arc::clone(&self.capacity.is_overloaded),
+            load: Arc::clone(&self.capacity.load),
             trunk: Arc::clone(trunk),
             probes: self.probes.0.clone(),
             frames_since: self.started,
