@@ -12,7 +12,6 @@ fn call(n: u128) -> CallId {
 fn class() -> Log {
     let mut log = Log::with_users();
     log.run(Command::SetClusterVersion { version: 6 });
-    log.run(register(2));
     assert_eq!(log.update(MeetingPatch { telephone_enabled: Some(true), ..MeetingPatch::default() }), Applied::Done);
     log
 }
@@ -36,9 +35,12 @@ impl Log {
 #[test]
 fn only_the_node_of_the_current_generation_changes_a_call() {
     let mut log = class();
+    log.run(Command::AdmitNode { token: 2, expires: Timestamp::from_millis(1 << 40), control: address(2) });
+    let other = log.index;
+    log.run(register(other));
     assert_eq!([log.start_call(1, 1, vec![1]), log.start_call(1, 1, vec![2])], [Applied::Done, Applied::Done]);
-    assert_eq!(log.start_call(1, 2, vec![3]), refused(Rejection::AlreadyExists));
-    let (before, call, node, node_epoch) = (log.state.clone(), call(1), NodeId::new(2), log.epoch(2));
+    assert_eq!(log.start_call(1, other, vec![3]), refused(Rejection::AlreadyExists));
+    let (before, call, node, node_epoch) = (log.state.clone(), call(1), NodeId::new(other), log.epoch(other));
     let stale = || refused(TelephoneRejection::WrongGeneration.into());
     for (command, result) in [
         (CallCommand::TakeOver { call, generation: 0, node, node_epoch: 0 }, refused(Rejection::NodeNotCurrent)),
@@ -109,6 +111,10 @@ fn a_password_keeps_a_caller_waiting_until_a_host_admits_them() {
     log.update(MeetingPatch { waiting_room_enabled: Some(false), ..MeetingPatch::default() });
     assert_eq!(log.dial(12), Ok(ParticipantStatus::Waiting));
     assert_eq!([10, 11, 12].map(|n| log.open(n, n)), [(); 3].map(|()| refused(Rejection::NotAdmitted)));
+    for n in [10, 11, 12] {
+        let (participant, wait, node, node_epoch) = (person(n), session(100 + n), NodeId::new(1), log.epoch(1));
+        log.run(Command::StartWaiting { meeting: meeting(1), participant, wait, node, node_epoch });
+    }
     log.run(Command::AdmitParticipants { meeting: meeting(1), participants: None, admitted: true });
     assert_eq!([10, 11, 12].map(|n| log.open(n, n)), [(); 3].map(|()| Applied::Done));
 }
@@ -117,7 +123,8 @@ fn a_password_keeps_a_caller_waiting_until_a_host_admits_them() {
 fn a_policy_that_denies_callers_closes_meetings_but_drops_nobody() {
     let mut log = class();
     log.add_guest(10, Device { is_telephone: true, ..Device::default() });
-    let denied = DeniedRights { other_roles: [Right::AdmitCallers].into(), ..DeniedRights::default() };
+    // The creator is not in the user directory, and so counts as a guest.
+    let denied = DeniedRights { guests: [Right::AdmitCallers].into(), ..DeniedRights::default() };
     let policy = Arc::new(Policy { denied_rights: Some(denied), ..Preset::Open.policy() });
     log.run(Command::Policy(PolicyCommand::Set { tenant: campus(), policy, expected: None }));
     assert!(!log.state.meeting(meeting(1)).expect("it exists").telephone_enabled);
