@@ -23,6 +23,7 @@ READERS = [
     ("*.md docs/images/* tests/bench/livekit/* tests/bench/results/*", ""),
     (".ci/run tests/scripts/*", "scripts"),
     ("scripts/bench scripts/check scripts/fix scripts/rules.py scripts/config_reference.py", ""),
+    ("scripts/prompts scripts/prompts.py", ""),
     ("deploy/chart/* tests/containers/* tests/browser/screenshots/*", ""),
     ("api/*.test.ts api/web/src/testing/*", "web"),
     ("api/web/* api/client/*", f"not {WITHOUT_WEB_CLIENT}"),
