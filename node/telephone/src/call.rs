@@ -197,7 +197,7 @@ impl Call {
         self.rtp.reception(now)
     }
 
-    /// Whether RTP has stopped, although the trunk has never paused before. It may now send to another node.
+    /// Whether RTP has stopped for longer than is usual in this call. The trunk may now send to another node.
     #[must_use]
     pub fn is_deserted(&self, now: Instant) -> bool {
         self.rtp.has_stopped(now)

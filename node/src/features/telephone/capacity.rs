@@ -48,8 +48,8 @@ impl Load {
 pub(super) struct Capacity {
     ports: RtpPorts,
     max_calls: usize,
-    /// In cores; 0 means no limit.
-    max_load: f64,
+    /// In cores: the limit for the calls alone, and together with the media workers.
+    max_loads: [f64; 2],
     measured_at: Instant,
     pub(super) load: Arc<Load>,
     /// The ports of the calls that await their ACK. They don't count, so that forged INVITEs can't make the node busy.
@@ -64,8 +64,10 @@ impl Capacity {
         let max_calls =
             ports.count().div_ceil(2).min(if configured == 0 { CALLS_PER_CORE * cores } else { configured });
         gauge!("plenary_telephone_max_calls").set(max_calls as f64);
-        let (max_load, measured_at) = (cores as f64 * f64::from(config.media.soft_limit) / 100.0, Instant::now());
-        Self { ports, max_calls, max_load, measured_at, load: Arc::default(), answered: HashMap::new(), running: 0 }
+        let in_cores = |percent| if percent == 0 { f64::INFINITY } else { cores as f64 * f64::from(percent) / 100.0 };
+        let (max_loads, measured_at) =
+            ([config.media.soft_limit, config.media.hard_limit].map(in_cores), Instant::now());
+        Self { ports, max_calls, max_loads, measured_at, load: Arc::default(), answered: HashMap::new(), running: 0 }
     }
 
     pub(super) fn set_running(&mut self, count: usize) {
@@ -84,7 +86,9 @@ impl Capacity {
         let calls = Duration::from_micros(self.load.micros.swap(0, Ordering::Relaxed)).div_duration_f64(elapsed);
         let workers: f64 = workers.iter().map(|worker| f64::from(worker.load_percent) / 100.0).sum();
         gauge!("plenary_telephone_cpu_cores").set(calls);
-        self.load.is_too_high.store(self.max_load > 0.0 && calls + workers > self.max_load, Ordering::Relaxed);
+        self.load
+            .is_too_high
+            .store(calls > self.max_loads[0] || calls + workers > self.max_loads[1], Ordering::Relaxed);
     }
 }
 

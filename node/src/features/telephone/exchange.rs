@@ -1,7 +1,7 @@
 //! The loop around a node's SIP agent: it starts a task for each call, and follows the directory's takeovers.
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::UdpSocket;
+use std::net::{IpAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,7 +21,7 @@ use super::call::{self, Order, Start};
 use super::capacity::{Capacity, LOAD_INTERVAL};
 use super::guesses::Guesses;
 use super::record::Record;
-use super::servers::{self, Trunks};
+use super::servers::{self, Servers, Trunks};
 use super::status::Outcome;
 use super::succession::{Duty, Succession};
 use super::transport::{Event, Transports};
@@ -43,6 +43,7 @@ const MAX_ORDERS: usize = 64;
 pub(crate) struct Exchange {
     services: Arc<Services>,
     trunks: Trunks,
+    servers: Servers,
     guesses: BTreeMap<String, Arc<Guesses>>,
     agent: Agent,
     transports: Transports,
@@ -94,6 +95,7 @@ impl Exchange {
             transports: Transports::new(ports, certificates, connectors, reachability, Arc::clone(&services.status)),
             succession: Succession::new(Arc::clone(&services)),
             capacity: Capacity::new(rtp, whole, threads.handle().metrics().num_workers()),
+            servers: Servers::default(),
             running: HashMap::new(),
             by_id: HashMap::new(),
             quorum_at: started,
@@ -116,7 +118,7 @@ impl Exchange {
             tokio::select! {
                 () = cancelled.cancelled() => return self.stop().await,
                 Some(Ok((found, delay))) = lookups.join_next() => {
-                    self.set_trunks(servers::with_addresses(&self.trunks, found));
+                    self.add_addresses(found);
                     let lookup = servers::look_up(Arc::clone(&self.trunks), Arc::clone(&self.services.status));
                     lookups.spawn(async move {
                         sleep(delay).await;
@@ -161,9 +163,9 @@ impl Exchange {
         drop(timeout(HANG_UP_TIME, finish).await);
     }
 
-    fn set_trunks(&mut self, trunks: Trunks) {
-        self.input(AgentInput::Trunks(Arc::clone(&trunks)));
-        self.trunks = trunks;
+    fn add_addresses(&mut self, found: Vec<Vec<IpAddr>>) {
+        self.trunks = self.servers.add(&self.trunks, found);
+        self.input(AgentInput::Trunks(Arc::clone(&self.trunks)));
     }
 
     fn update_role(&mut self) {
@@ -220,8 +222,8 @@ impl Exchange {
         let peer = record.dialog.peer();
         let lacks = |trunk: &Trunk| trunk.name == record.dialog.trunk && trunk.server.is_some() && !trunk.has(peer);
         if self.trunks.iter().any(|trunk| lacks(trunk)) {
-            let found = self.trunks.iter().map(|trunk| Vec::from_iter(lacks(trunk).then_some(peer)));
-            self.set_trunks(servers::with_addresses(&self.trunks, found));
+            let found = self.trunks.iter().map(|trunk| Vec::from_iter(lacks(trunk).then_some(peer))).collect();
+            self.add_addresses(found);
         }
         let (socket, port) = self.capacity.open_port().unzip();
         let call = self.agent.take_over(Instant::now().into_std(), record.dialog.clone(), stored.generation, port)?;

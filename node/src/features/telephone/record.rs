@@ -54,7 +54,7 @@ pub(super) async fn store(
     mut records: watch::Receiver<Record>,
     stored: watch::Sender<bool>,
 ) {
-    let mut is_started = generation > 0;
+    let (mut is_started, mut has_failed) = (generation > 0, false);
     while !is_started || records.changed().await.is_ok() {
         let record = records.borrow_and_update().clone();
         let plain = serde_json::to_vec(&record).expect("a record is plain data");
@@ -66,11 +66,11 @@ pub(super) async fn store(
             CallCommand::Start { call, node, node_epoch, sealed }
         };
         match services.directory.propose(None, Command::TelephoneCall(command)).await {
+            Ok(_) if is_started => _ = stored.send_replace(record.is_muted),
             Ok(_) => {
-                // A repeated start changes nothing, so only an update proves what is stored.
-                if std::mem::replace(&mut is_started, true) {
-                    stored.send_replace(record.is_muted);
-                } else if record.is_muted {
+                is_started = true;
+                // If an earlier attempt was committed, this one has changed nothing.
+                if has_failed || record.is_muted {
                     records.mark_changed();
                 }
             }
@@ -78,6 +78,7 @@ pub(super) async fn store(
                 return tracing::debug!(%call, %rejection, "a call has ended, or another node has it");
             }
             Err(_) => {
+                has_failed = true;
                 tokio::time::sleep(RETRY).await;
                 records.mark_changed();
             }

@@ -1,18 +1,21 @@
 //! Keeps the addresses of the trunks' servers current.
 
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use plenary_telephone::Trunk;
+use tokio::time::Instant;
 
 use super::status::Status;
 
 /// How often the names are looked up, and how soon after a failure.
 const INTERVALS: (Duration, Duration) = (Duration::from_mins(1), Duration::from_secs(5));
-/// A provider's name can lead to another server each time, so the earlier addresses still count.
-const MAX_ADDRESSES: usize = 64;
+/// A provider's name can lead to another server each time, so an address counts for longer than any call lasts.
+const KEPT: Duration = Duration::from_hours(25);
 
 pub(super) type Trunks = Arc<[Arc<Trunk>]>;
 
@@ -36,12 +39,22 @@ pub(super) async fn look_up(trunks: Trunks, status: Arc<Status>) -> (Vec<Vec<IpA
     (found.into_iter().map(Option::unwrap_or_default).collect(), delay)
 }
 
-/// The trunks with these further addresses, which come first.
-pub(super) fn with_addresses(trunks: &Trunks, found: impl IntoIterator<Item = Vec<IpAddr>>) -> Trunks {
-    let update = |(trunk, mut addresses): (&Arc<Trunk>, Vec<IpAddr>)| {
-        addresses.extend(Vec::from_iter(trunk.server_addresses.iter().filter(|ip| !addresses.contains(ip))));
-        addresses.truncate(MAX_ADDRESSES);
-        Arc::new(Trunk { server_addresses: addresses, ..Trunk::clone(trunk) })
-    };
-    trunks.iter().zip(found).map(update).collect()
+/// When each address was last known to be a trunk's server, by the trunk's index.
+#[derive(Default)]
+pub(super) struct Servers(BTreeMap<(usize, IpAddr), Instant>);
+
+impl Servers {
+    /// The trunks with these further addresses, which come first.
+    pub(super) fn add(&mut self, trunks: &Trunks, found: impl IntoIterator<Item = Vec<IpAddr>>) -> Trunks {
+        let now = Instant::now();
+        self.0.retain(|_, at| now < *at + KEPT);
+        let update = |(index, (trunk, found)): (usize, (&Arc<Trunk>, Vec<IpAddr>))| {
+            self.0.extend(found.into_iter().map(|ip| ((index, ip), now)));
+            let mut known = Vec::from_iter(self.0.iter().filter(|((of, _), _)| *of == index));
+            known.sort_by_key(|(_, at)| Reverse(**at));
+            let server_addresses = known.into_iter().map(|((_, ip), _)| *ip).collect();
+            Arc::new(Trunk { server_addresses, ..Trunk::clone(trunk) })
+        };
+        trunks.iter().zip(found).enumerate().map(update).collect()
+    }
 }

@@ -119,7 +119,7 @@ fn trunk(written: &config::Trunk) -> Result<Trunk, String> {
         name: written.name.clone(),
         networks: written.addresses.clone(),
         media_networks: written.media_addresses.clone(),
-        server_addresses: server.iter().filter_map(|server| server.host.parse().ok()).collect(),
+        server_addresses: Vec::new(),
         server,
         account,
         requires_srtp: written.srtp == Srtp::Required,

@@ -192,6 +192,8 @@ impl Menu {
                 let raised = !own.has_hand_raised;
                 self.player.skip();
                 match (follows_star, key) {
+                    // A caller who repeats the key for lack of a confirmation must not be unmuted by it.
+                    (true, '6') if self.is_muting => self.player.say(Prompt::PleaseWait),
                     (true, '6') => self.toggle_mute(),
                     (true, '9') => self.actions.push_back(Action::Request(Request::Hand { raised })),
                     (true, '7') => self.consents.ask_again(&mut self.player),

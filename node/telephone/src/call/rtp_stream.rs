@@ -23,6 +23,8 @@ const WRAP: Duration = Duration::from_millis(65_536 * 10);
 const RELATCH_AFTER: Duration = Duration::from_secs(1);
 /// A longer time without RTP is no packet loss.
 const PAUSE: Duration = Duration::from_millis(500);
+/// A trunk that has paused this recently may well pause for as long.
+const LONG_PAUSE: Duration = Duration::from_mins(1);
 /// A call that has had no RTP for this long has one-way audio.
 const ONE_WAY_AFTER: Duration = Duration::from_secs(3);
 /// The key presses that are remembered. The packets of one can arrive after those of the next.
@@ -53,8 +55,8 @@ pub(super) struct RtpStream {
     /// Where RTP comes from, and therefore goes to (RFC 4961).
     source: Option<SocketAddr>,
     heard_at: Option<Instant>,
-    /// Whether the trunk has ever stopped sending for a while, as it does if it suppresses silence.
-    has_paused: bool,
+    /// When the trunk has last continued after a pause, as it does if it suppresses silence.
+    paused_at: Option<Instant>,
     foreign: Option<IpAddr>,
     reordering: Reordering,
     /// Whether packets were lost since the last one with sound.
@@ -78,7 +80,7 @@ impl RtpStream {
             random,
             source: None,
             heard_at: None,
-            has_paused: false,
+            paused_at: None,
             foreign: None,
             reordering: Reordering::default(),
             has_loss: false,
@@ -95,7 +97,9 @@ impl RtpStream {
     }
 
     pub(super) fn has_stopped(&self, now: Instant) -> bool {
-        !self.has_paused && self.media.trunk_sends && self.heard_at.is_some_and(|at| now > at + PAUSE)
+        let heard_at = self.heard_at.unwrap_or(self.started);
+        let may_pause = !self.media.trunk_sends || self.paused_at.is_some_and(|at| heard_at < at + LONG_PAUSE);
+        now > heard_at + if may_pause { LONG_PAUSE } else { PAUSE }
     }
 
     pub(super) fn reception(&self, now: Instant) -> Reception {
@@ -131,7 +135,9 @@ impl RtpStream {
             return None;
         }
         let packet = self.reader.read(now, contents)?;
-        self.has_paused |= self.heard_at.is_some_and(|at| now > at + PAUSE);
+        if self.heard_at.is_some_and(|at| now > at + PAUSE) {
+            self.paused_at = Some(now);
+        }
         (self.source, self.heard_at) = (Some(source), Some(now));
         // Events are the only dynamic format, and trunks disagree on whose number for it counts.
         let event = packet.payload.first_chunk::<4>().filter(|_| packet.payload_type >= 96).map(|event| event[0]);
@@ -255,5 +261,19 @@ mod tests {
             stream.handle_datagram(stream.started, stream.media.remote, &packet)
         });
         assert_eq!(String::from_iter(keys), "11#");
+    }
+
+    #[test]
+    fn rtp_counts_as_stopped_soon_unless_the_trunk_has_just_paused() {
+        let mut stream = stream("192.0.2.1");
+        let mut stops_after_packets = |times: std::ops::Range<u32>| {
+            let at = |step| stream.started + PAUSE * step;
+            let (times, later) = (Vec::from_iter(times.clone().map(at)), at(times.end + 2));
+            for now in times {
+                stream.handle_datagram(now, stream.media.remote, &RtpWriter::new(None, 1, 0).write(0, false, 0, &[0]));
+            }
+            (stream.has_stopped(later), stream.has_stopped(later + LONG_PAUSE))
+        };
+        assert_eq!([0..5, 10..15, 15..200].map(&mut stops_after_packets), [(true, true), (false, true), (true, true)]);
     }
 }

@@ -111,6 +111,7 @@ fn a_caller_is_told_that_they_are_unmuted_only_once_the_meeting_agrees() {
         caller.press("*6").hears(&[]).did(),
         "Muted(true) {type:publish,tracks:[{source:microphone,muted:true}]}"
     );
+    assert_eq!(caller.press("*6").hears(&[PleaseWait]).did(), "");
     caller.menu.handle_mute_stored();
     caller.hears(&[Muted]).press("*6").hears(&[]).frame(mute.clone()).member(json!({}), true).hears(&[CannotUnmute]);
     assert!(caller.menu.is_muted());
