@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use parking_lot::{Mutex, MutexGuard};
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, TenantId, UserId};
+use plenary_directory::model::{Meeting, MeetingId, TenantId, UserId};
 use plenary_directory::state::State;
 use uuid::{Uuid, Version};
 
@@ -31,7 +31,7 @@ pub(crate) struct Codes {
     key: CodeKey,
     directory: Arc<dyn Directory>,
     index: Mutex<Index>,
-    /// Telephone codes need the record of each archive decoded once, which a cluster without numbers is spared.
+    /// Without a number, no telephone code leads anywhere.
     has_telephone: bool,
 }
 
@@ -127,12 +127,7 @@ impl Codes {
     }
 
     fn follow_telephone_code(&self, index: &mut Index, old: &State, id: MeetingId) {
-        let replacements = |state: &State| {
-            let meeting = state.listed_meeting(id)?;
-            (meeting.telephone_enabled && meeting.status != MeetingStatus::Ended)
-                .then_some(meeting.replaced_telephone_codes)
-        };
-        let (before, after) = (replacements(old), replacements(&index.state));
+        let (before, after) = (old.telephone_code_version(id), index.state.telephone_code_version(id));
         if before != after {
             let entry = |replacements| (self.for_callers_after(id, replacements), id);
             if let Some(before) = before {

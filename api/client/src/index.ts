@@ -220,6 +220,7 @@ export type {
   SkippedRow,
   SkipReason,
   StoredRecording,
+  TelephoneAvailability,
   TenantUser,
   TranscriptLine,
   UnattributedSecret,

@@ -231,7 +231,7 @@ impl ParticipantRequest {
             return Viewer::host(self.id, participant);
         }
         let periods = self.standing(state).map(|standing| standing.periods()).unwrap_or_default();
-        if matches!(&self.token, ParticipantToken::Room(grant) if grant.audience) && periods != Periods::all() {
+        if self.is_viewer() && periods != Periods::all() {
             return Viewer::attendee(state, self.id, None);
         }
         Viewer { meeting: self.id, participant, is_host: false, periods }
@@ -347,9 +347,14 @@ impl ParticipantRequest {
         }
     }
 
+    /// Whether the caller has sent the room token of somebody who only watches.
+    pub(crate) fn is_viewer(&self) -> bool {
+        matches!(&self.token, ParticipantToken::Room(grant) if grant.audience)
+    }
+
     /// The error for callers without a participant record.
     pub(crate) fn not_connected(&self) -> Problem {
-        if matches!(&self.token, ParticipantToken::Room(grant) if grant.audience) {
+        if self.is_viewer() {
             let message = "you joined as a viewer: join without `audience` to take part";
             return Problem::new(Code::AccessDenied, message);
         }

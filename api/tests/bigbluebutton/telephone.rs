@@ -1,7 +1,7 @@
 //! Callers in a platform's room.
 
 use plenary_api::telephone::Refusal;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::platform::{Platform, TEACHER};
 use crate::support::campus::as_admin;
@@ -27,12 +27,26 @@ async fn a_room_has_no_number_until_its_host_opens_it() {
     assert_eq!(welcome(&lms, meeting), "Call :");
 
     let teacher = lms.enter(TEACHER).await;
+    assert_eq!(lms.rest(&teacher, "GET", "telephone", Value::Null).await["availability"], "available");
     let opening = json!({"telephone_enabled": true});
     lms.world().ask("PATCH", &format!("/api/meeting/{meeting}"), Some(&teacher.token), Some(&opening)).await;
     let info = lms.call("getMeetingInfo", "meetingID=maths").await;
     assert_eq!(info.at("dialNumber"), "+49 30 1234567");
     Caller::dial(&lms.server.callers, info.at("voiceBridge")).await.unwrap().joined().await;
     assert_eq!(Caller::dial(&lms.server.callers, "700000000001").await.err(), Some(Refusal::UnknownCode));
+}
+
+#[tokio::test]
+async fn a_lock_on_guests_keeps_rooms_closed_to_callers() {
+    let lms = platform().await;
+    let defaults = json!({"telephone_enabled": true, "guests_allowed": false});
+    as_admin(lms.world(), "PUT", "policy", json!({"meeting_defaults": defaults, "locked": ["guests_allowed"]})).await;
+    let created = lms.call("create", CREATE).await;
+    assert_eq!([created.at("voiceBridge"), &welcome(&lms, created.at("internalMeetingID"))], ["0", "Call :"]);
+    let (path, teacher) = (format!("/api/meeting/{}", created.at("internalMeetingID")), lms.enter(TEACHER).await);
+    assert_eq!(lms.rest(&teacher, "GET", "telephone", Value::Null).await["availability"], "policy");
+    let opened = lms.world().ask("PATCH", &path, Some(&teacher.token), Some(&json!({"telephone_enabled": true}))).await;
+    assert_eq!(opened.paths(), ["telephone_enabled"]);
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod invitations;
+mod secrecy;
 
 use plenary_api::settings::{Limits, Settings};
 use plenary_api::telephone::Refusal;
@@ -51,12 +52,25 @@ async fn until(lesson: &Lesson, id: &str, holds: impl Fn(&Participant) -> bool) 
     lesson.server.until(|state| state.participant(meeting, id).is_some_and(&holds)).await;
 }
 
+/// Waits until the empty meeting is dormant, and archives it.
+async fn archive_dormant(lesson: &mut Lesson) {
+    for minutes in [24 * 60; 9] {
+        lesson.wait(minutes).await;
+        let world = &lesson.server.world;
+        world.directory.propose(None, Command::ConfirmTime { time: world.services.clock.now() }).await.unwrap();
+    }
+    lesson.wait(1).await;
+    assert_eq!(lesson.server.world.archive().await, 1);
+}
+
 #[tokio::test]
 async fn a_meeting_is_closed_to_callers_until_a_host_opens_it() {
     let lesson = Lesson::scheduled(world(), json!({})).await;
     let closed = lesson.host("GET", "", Value::Null).await;
     assert_eq!((closed.get("telephone_enabled"), closed.get("telephone")), (None, None));
-    assert_eq!(lesson.host("GET", "/telephone", Value::Null).await, json!({"telephone": null}));
+    let for_host = json!({"telephone": null, "availability": "available"});
+    assert_eq!(lesson.host("GET", "/telephone", Value::Null).await, for_host);
+    assert_eq!(lesson.succeed("sam", "GET", "/telephone", Value::Null).await, json!({"telephone": null}));
     assert_eq!(lesson.ask("sam", "PATCH", "", json!({"telephone_enabled": true})).await.status, 403);
 
     let opened = lesson.host("PATCH", "", json!({"telephone_enabled": true})).await;
@@ -77,15 +91,20 @@ async fn a_meeting_is_closed_to_callers_until_a_host_opens_it() {
 
 #[tokio::test]
 async fn a_meeting_that_callers_could_not_enter_is_not_opened_to_them() {
-    for (world, has_telephone, mut settings, reason) in [
-        (World::new(), Value::Null, json!({"guests_allowed": true}), "no telephone number"),
-        (world(), json!(true), json!({"guests_allowed": true, "e2ee": true}), "`e2ee`"),
-        (world(), json!(true), json!({}), "`guests_allowed`"),
+    let mailing = World::with(Settings { sends_mails: true, ..world().settings });
+    let registration = json!({"guests_allowed": true, "webinar": {"registration": "automatic"}});
+    for (world, has_telephone, mut settings, reason, availability) in [
+        (World::new(), Value::Null, json!({"guests_allowed": true}), "no telephone number", "no_number"),
+        (world(), json!(true), json!({"guests_allowed": true, "e2ee": true}), "`e2ee`", "encryption"),
+        (world(), json!(true), json!({}), "`guests_allowed`", "guests"),
+        (mailing, json!(true), registration, "`webinar.registration`", "registration"),
     ] {
         let host = world.token("host");
         assert_eq!(succeed(&world, "GET", "me", Some(&host), Value::Null).await["has_telephone"], has_telephone);
         settings["meeting_name"] = "Lesson".into();
         let path = format!("/api/meeting/{}", world.meeting(&host, &settings).await);
+        let details = world.ask("GET", &format!("{path}/telephone"), Some(&host), None).await;
+        assert_eq!(details.json()["data"]["availability"], availability);
         settings["telephone_enabled"] = true.into();
         for (method, path) in [("POST", "/api/meeting"), ("PATCH", &path)] {
             let answer = world.ask(method, path, Some(&host), Some(&settings)).await;
@@ -169,6 +188,27 @@ async fn an_early_caller_does_not_get_into_a_meeting_that_is_encrypted_meanwhile
     lesson.host("PATCH", "", json!({"e2ee": true})).await;
     lesson.host("POST", "/start", json!({})).await;
     assert_eq!(caller.until(|frame| frame["re"] == 1).await["code"], "E2EE_REQUIRED");
+}
+
+#[tokio::test]
+async fn only_a_host_lets_in_a_caller_who_has_waited_since_before_the_meeting_was_closed_to_callers() {
+    for (is_by_policy, has_waiting_room) in [(false, false), (false, true), (true, false), (true, true)] {
+        let (lesson, code) = planned(json!({"waiting_room_enabled": has_waiting_room})).await;
+        let mut caller = Caller::dial(&lesson.server.callers, &code).await.unwrap();
+        caller.until(|frame| frame["type"] == "waiting").await;
+        if is_by_policy {
+            let policy = json!({"denied_rights": {"other_roles": ["admit_callers"]}});
+            as_admin(&lesson.server.world, "PUT", "policy", policy).await;
+            assert_eq!(lesson.host("GET", "/telephone", Value::Null).await["availability"], "policy");
+        } else {
+            lesson.host("PATCH", "", json!({"telephone_enabled": false})).await;
+        }
+        lesson.host("PATCH", "", json!({"waiting_room_enabled": false})).await;
+        lesson.host("POST", "/start", json!({})).await;
+        assert_eq!(lesson.record(&caller.id()).status, ParticipantStatus::Waiting);
+        lesson.host("POST", "/waiting-room/admit", json!({"participant_ids": [caller.id()]})).await;
+        caller.joined().await;
+    }
 }
 
 #[tokio::test]
@@ -328,13 +368,8 @@ async fn the_code_wakes_a_dormant_meeting_also_on_another_node() {
     let (mut lesson, code) = live(json!({})).await;
     let other = LiveServer::with(lesson.server.world.second_node().await).await;
     enter(&lesson, &code).await.line.leave().await;
-    for minutes in [24 * 60; 9] {
-        lesson.wait(minutes).await;
-        let world = &lesson.server.world;
-        world.directory.propose(None, Command::ConfirmTime { time: world.services.clock.now() }).await.unwrap();
-    }
-    lesson.wait(1).await;
-    assert_eq!(lesson.server.world.archive().await, 1);
+    archive_dormant(&mut lesson).await;
+    assert_eq!(lesson.server.world.directory.read_local().telephone_code_version(lesson.id.parse().unwrap()), Some(0));
     Caller::dial(&other.callers, &code).await.unwrap().joined().await;
 
     lesson.host("POST", "/end", json!({})).await;
@@ -384,6 +419,20 @@ async fn a_policy_opens_new_meetings_and_can_forbid_callers() {
     assert_eq!(server.callers.join(&code, MASKED.to_owned()).await, Err(Refusal::UnknownCode));
     assert_eq!(create(json!({})).await["data"].as_object().unwrap().get("telephone_enabled"), None);
     assert_eq!(create(json!({"telephone_enabled": true})).await["errors"][0]["code"], "admit_callers");
+}
+
+#[tokio::test]
+async fn a_policy_opens_no_meeting_that_was_created_without_guests() {
+    let world = world();
+    as_admin(&world, "PUT", "policy", json!({"meeting_defaults": {"telephone_enabled": true}})).await;
+    let key = as_admin(&world, "POST", "keys", json!({"name": "Courses", "application": "courses"})).await;
+    for token in [text(&key["key"]), world.token("host")] {
+        for guests_allowed in [false, true] {
+            let body = json!({"meeting_name": "Lesson", "guests_allowed": guests_allowed});
+            let created = succeed(&world, "POST", "meeting", Some(&token), body).await;
+            assert_eq!(["telephone_enabled", "telephone"].map(|name| created.get(name).is_some()), [guests_allowed; 2]);
+        }
+    }
 }
 
 /// Raft refuses a command that needs a newer version than the cluster's.

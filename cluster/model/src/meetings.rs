@@ -393,6 +393,12 @@ impl Meeting {
         }
     }
 
+    /// How often the telephone code was replaced. `None` if the meeting has ended or has `telephone_enabled` off.
+    #[must_use]
+    pub fn telephone_code_version(&self) -> Option<u32> {
+        (self.telephone_enabled && self.status != MeetingStatus::Ended).then_some(self.replaced_telephone_codes)
+    }
+
     /// The planned end time, or the planned start time if there is none.
     #[must_use]
     pub fn planned_end(&self) -> Option<Timestamp> {

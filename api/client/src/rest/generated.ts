@@ -1739,6 +1739,8 @@ export interface MeetingStatusChange {
 }
 
 export interface MeetingTelephone {
+  /** Only for those who may set `telephone_enabled`. */
+  availability?: TelephoneAvailability;
   /** `null` unless the meeting's settings let people join by telephone. */
   telephone: DialIn | null;
 }
@@ -3316,6 +3318,9 @@ export interface SystemStatistics {
   total_participants: number;
   total_recordings: number;
 }
+
+/** Whether a meeting can be opened to callers, or else what prevents it. */
+export type TelephoneAvailability = 'available' | 'no_number' | 'policy' | 'encryption' | 'registration' | 'guests';
 
 /** The usage of the caller's tenant. */
 export interface TenantUsage {

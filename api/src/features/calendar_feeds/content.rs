@@ -38,7 +38,7 @@ pub(super) fn calendar(app: &App, state: &State, user: &User, site: &str, now: T
             return 0;
         }
         *count += 1;
-        let telephone = DialIn::of(app, state, &meeting).map(|dial_in| dial_in.for_calendar());
+        let telephone = DialIn::for_user(app, state, &meeting, user).map(|dial_in| dial_in.for_calendar());
         let joining = Joining { link: link(site, meeting.id), telephone };
         let bytes = size_in_feed(&meeting, &joining);
         found.push((*count, meeting, joining));

@@ -189,7 +189,8 @@ impl<'a> AboutMeeting<'a> {
         meeting: &'a Meeting,
     ) -> Self {
         let (link, is_personal) = writer.link(state, mail, meeting);
-        let dial_in = DialIn::new(writer.telephone_numbers, writer.codes, state, meeting);
+        let dial_in = DialIn::new(writer.telephone_numbers, writer.codes, state, meeting)
+            .filter(|_| state.address_sees_telephone_code(meeting, &mail.address));
         Self { language, state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id), dial_in }
     }
 

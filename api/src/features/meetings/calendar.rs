@@ -26,7 +26,7 @@ pub(crate) async fn read(
 ) -> Result<FileResponse, Problem> {
     let state = check_read(&app, consistency, id, &user, Action::ViewMeeting).await?;
     let meeting = state.meeting(id).cloned().ok_or_else(Problem::meeting_not_found)?;
-    let telephone = DialIn::of(&app, &state, &meeting).map(|dial_in| dial_in.for_calendar());
+    let telephone = DialIn::for_user(&app, &state, &meeting, &user).map(|dial_in| dial_in.for_calendar());
     let joining = Joining { link: content::link(&site.link(&app, ""), id), telephone };
     let calendar = evaluate_recurrence(move || calendar(&meeting, &joining, None)).await?.ok_or_else(|| {
         let message = "this meeting has no start time: set `meeting_start_time` first";

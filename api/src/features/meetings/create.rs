@@ -16,7 +16,7 @@ use crate::auth::User;
 use crate::client_address::ClientAddress;
 use crate::features::accounts::people;
 use crate::features::scheduling::co_hosts;
-use crate::features::telephone::check_enabling;
+use crate::features::telephone::EntryRules;
 use crate::features::telephone::view::DialIn;
 use crate::http::body::JsonObject;
 use crate::http::caller::Caller;
@@ -52,11 +52,17 @@ pub(crate) async fn create(
     let asks_for_telephone = draft.telephone_enabled == Some(true);
     let new = new_meeting(MeetingId::from_uuid(app.codes.unused_id()), &user, name, draft, password_hash, usual);
     check_registration(&app, new.webinar.registration, new.guests_allowed, new.password_hash.is_some())?;
-    if asks_for_telephone {
-        check_enabling(&app, new.e2ee, new.guests_allowed || new.creator.kind() == UserKind::Integration)?;
-    }
     let (id, kind) = (new.id, type_name(new.meeting_type));
     let before = app.directory().read_local();
+    if asks_for_telephone {
+        let rules = EntryRules {
+            is_encrypted: new.e2ee,
+            registration: new.webinar.registration,
+            admits_guests: new.guests_allowed || new.creator.kind() == UserKind::Integration,
+            policy_admits_guests: before.policy_admits_guests(&new.tenant, &new.creator),
+        };
+        rules.check_enabling(&app)?;
+    }
     // Co-hosts are appointed afterwards, and their rejection must not leave a meeting behind.
     before.check_co_hosts(&user.tenant, Some(&user.id), &named, &[])?;
     before.check_invitees(&user.tenant, Some(&user.id), &presenters, &[])?;
@@ -116,6 +122,7 @@ fn new_meeting(
     let has_registration = draft.webinar.is_some_and(|webinar| webinar.registration != RegistrationMode::Off);
     let has_access_control =
         (password_hash.is_some() || waiting_room || has_registration) && user.id.integration_name().is_none();
+    let guests_allowed = draft.guests_allowed.unwrap_or(has_access_control && usual.guests_allowed);
     let e2ee = draft.e2ee.unwrap_or(false);
     // Defaults give way to encryption, which needs the whole roster and few people. A lock still rejects the meeting.
     let (usual_permissions, usual_limit) = if e2ee {
@@ -138,7 +145,7 @@ fn new_meeting(
         password_hash,
         waiting_room_enabled: waiting_room,
         require_host_approval: draft.require_host_approval.unwrap_or(false),
-        guests_allowed: draft.guests_allowed.unwrap_or(has_access_control && usual.guests_allowed),
+        guests_allowed,
         e2ee,
         features: draft.features.unwrap_or_default(),
         denied: usual_permissions.changed(&draft.permissions).denied().collect(),
@@ -149,7 +156,7 @@ fn new_meeting(
         recurrence,
         webinar: draft.webinar.unwrap_or_default(),
         breakout_permissions: draft.breakout_permissions.unwrap_or_default(),
-        telephone_enabled: draft.telephone_enabled.unwrap_or(usual.telephone_enabled && !e2ee),
+        telephone_enabled: draft.telephone_enabled.unwrap_or(usual.telephone_enabled && guests_allowed && !e2ee),
         ..defaults
     }
     .measured()

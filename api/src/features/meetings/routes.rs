@@ -17,7 +17,7 @@ use crate::auth::Action;
 use crate::client_address::ClientAddress;
 use crate::features::quality::rating::Quality;
 use crate::features::scheduling::co_hosts;
-use crate::features::telephone::check_enabling;
+use crate::features::telephone::EntryRules;
 use crate::features::telephone::view::DialIn;
 use crate::http::access::{MeetingRequest, check_read};
 use crate::http::body::JsonObject;
@@ -191,8 +191,10 @@ async fn read(
             return Ok(Conditional::NotModified(tag(meeting.revision)));
         }
     }
-    let sees_addresses = state.meeting(id).is_some_and(|meeting| user.standing(&state, meeting).sees_addresses());
-    respond(&app, &state, state.revision(), id, sees_addresses).await.map(Conditional::Modified)
+    let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
+    let sees_addresses = user.standing(&state, meeting).sees_addresses();
+    let telephone = DialIn::for_user(&app, &state, meeting, &user);
+    respond(&app, &state, state.revision(), id, sees_addresses, telephone).await.map(Conditional::Modified)
 }
 
 /// The maximum number of retries when an update conflicts with a concurrent one.
@@ -286,8 +288,8 @@ async fn try_update(
         create::check_registration(app, registration, guests_allowed, has_password)?;
     }
     if draft.telephone_enabled == Some(true) && !meeting.telephone_enabled {
-        let admits_guests = state.counts_callers_as_guests(&Meeting { guests_allowed, ..meeting.clone() });
-        check_enabling(app, draft.e2ee.unwrap_or(meeting.e2ee), admits_guests)?;
+        let (e2ee, webinar) = (draft.e2ee.unwrap_or(meeting.e2ee), draft.webinar.unwrap_or(meeting.webinar));
+        EntryRules::of(&state, &Meeting { guests_allowed, e2ee, webinar, ..meeting.clone() }).check_enabling(app)?;
     }
     let (named, presenters) = (draft.co_hosts.take(), draft.presenters.take());
     let mut patch = patch(draft, meeting, password_hash);
@@ -338,7 +340,8 @@ async fn try_update(
         co_hosts::appoint(app, requester, after, id, presenters.as_deref().unwrap_or_default(), Role::Presenter)
             .await?;
     let revision = if named.is_some() || presenters.is_some() { after.revision() } else { written.revision };
-    let (tag, response) = respond(app, &after, revision, id, request.sees_addresses(&after)).await?;
+    let telephone = after.meeting(id).and_then(|meeting| DialIn::of(app, &after, meeting));
+    let (tag, response) = respond(app, &after, revision, id, request.sees_addresses(&after), telephone).await?;
     Ok((tag, response.with_message("Meeting updated successfully")))
 }
 
@@ -363,6 +366,7 @@ async fn respond(
     revision: u64,
     id: MeetingId,
     sees_addresses: bool,
+    telephone: Option<DialIn>,
 ) -> Result<Tagged, Problem> {
     let meeting = state.meeting(id).ok_or_else(Problem::meeting_not_found)?;
     let quality = match state.connected_count(id) {
@@ -371,7 +375,7 @@ async fn respond(
     };
     let activity = MeetingActivity::new(state, meeting, app.services.clock.now());
     let mut view = MeetingView::new(meeting).with_code(&app.codes);
-    view.telephone = DialIn::of(app, state, meeting);
+    view.telephone = telephone;
     let data = MeetingDetails {
         meeting: if sees_addresses { view } else { view.without_invitees() },
         live_stats: RatedMeetingActivity { activity, quality_score: quality },

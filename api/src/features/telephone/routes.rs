@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use plenary_directory::state::{Command, MeetingPatch, State};
 
+use super::availability;
 use super::view::{DialIn, MeetingTelephone};
 use crate::auth::Action;
 use crate::http::endpoint::{Access, Endpoint};
@@ -17,7 +18,9 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
     const CODE: &str = "/api/meeting/{meeting_id}/telephone/code";
     vec![
         Endpoint::get(TELEPHONE, "Get the telephone numbers and the code", Access::Member(Action::TakePart), read)
-            .description("The meeting itself has them too, but this request also accepts a room token."),
+            .description(
+                "The meeting itself has them too, but this request also accepts a room token, unless it is a viewer's.",
+            ),
         Endpoint::post(CODE, "Replace the telephone code", Access::Member(Action::InvitePeople), replace_code)
             .description("The old code stops working. Those who have called with it stay."),
     ]
@@ -25,6 +28,9 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
 
 async fn read(request: ParticipantRequest, consistency: Consistency) -> Result<ApiResponse<MeetingTelephone>, Problem> {
     let state = request.check_read(consistency, Action::TakePart).await?;
+    if request.is_viewer() {
+        return Err(request.not_connected());
+    }
     respond(&request, &state)
 }
 
@@ -37,5 +43,10 @@ async fn replace_code(request: ParticipantRequest) -> Result<ApiResponse<Meeting
 
 fn respond(request: &ParticipantRequest, state: &State) -> Result<ApiResponse<MeetingTelephone>, Problem> {
     let meeting = state.meeting(request.id).ok_or_else(Problem::meeting_not_found)?;
-    Ok(ApiResponse::new(state.revision(), MeetingTelephone { telephone: DialIn::of(&request.app, state, meeting) }))
+    let (app, host) = (&request.app, request.user().map(|user| &user.id));
+    let availability = request.may(state, Action::UpdateMeeting).then(|| availability(app, state, meeting, host));
+    Ok(ApiResponse::new(
+        state.revision(),
+        MeetingTelephone { telephone: DialIn::of(app, state, meeting), availability },
+    ))
 }

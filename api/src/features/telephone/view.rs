@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::app::App;
-use crate::auth::{CodeKey, TelephoneCode};
+use crate::auth::{CodeKey, TelephoneCode, User};
 use crate::settings::TelephoneNumber;
 
 /// How to join a meeting by telephone.
@@ -31,6 +31,21 @@ pub(crate) struct DialInNumber {
 pub(crate) struct MeetingTelephone {
     /// `null` unless the meeting's settings let people join by telephone.
     pub(super) telephone: Option<DialIn>,
+    /// Only for those who may set `telephone_enabled`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) availability: Option<TelephoneAvailability>,
+}
+
+/// Whether a meeting can be opened to callers, or else what prevents it.
+#[derive(Debug, Clone, Copy, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TelephoneAvailability {
+    Available,
+    NoNumber,
+    Policy,
+    Encryption,
+    Registration,
+    Guests,
 }
 
 impl DialIn {
@@ -45,6 +60,13 @@ impl DialIn {
 
     pub(crate) fn of(app: &App, state: &State, meeting: &Meeting) -> Option<Self> {
         Self::new(&app.settings.telephone_numbers, &app.codes, state, meeting)
+    }
+
+    /// Like [`Self::of`], but `None` for a user who may see the meeting without its code.
+    pub(crate) fn for_user(app: &App, state: &State, meeting: &Meeting, user: &User) -> Option<Self> {
+        let dial_in = Self::of(app, state, meeting)?;
+        let standing = user.standing(state, meeting);
+        (standing.belongs() && standing.sees_telephone_code()).then_some(dial_in)
     }
 
     /// A paragraph for the description of a calendar entry.

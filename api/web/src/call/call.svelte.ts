@@ -170,7 +170,7 @@ export class Call {
       () => void rememberSecret('room', this.meeting.id, api.roomToken),
     );
     this.liveStream = new StreamState(this.meeting);
-    this.telephone = new TelephoneState(this.meeting, api);
+    this.telephone = new TelephoneState(this.meeting);
     this.captions = new CaptionState(this.meeting, this.notices);
     this.chat = new ChatState(this.meeting, this.notices, {
       isOpen: () => this.openPanel === CHAT,

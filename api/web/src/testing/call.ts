@@ -29,7 +29,6 @@ export function createCall(role: string): Call {
   server.respond(`GET ${MEETING}/chat`, { messages: [], total_messages: 0, revision });
   server.respond(`GET ${MEETING}/recordings/notice`, {});
   server.respond(`GET ${MEETING}/telephone`, { telephone: null });
-  server.respond('GET /api/me', {});
   const link = `${location.origin}/m/meeting_1`;
   const call = new Call(link, new DeviceSetup(), new EncryptionState('meeting_1'), new Api('/', { usesCookie: true }));
   onTestFinished(() => call.dispose());

@@ -68,6 +68,8 @@ pub struct Archive {
     pub(crate) bytes: u64,
     /// Whether it was sealed at a cluster version that packs files.
     is_packed: bool,
+    /// See [`State::telephone_code_version`].
+    telephone_code_version: Option<u32>,
 }
 
 struct_layout!(Archive {
@@ -81,7 +83,7 @@ struct_layout!(Archive {
     participants,
     messages,
     bytes,
-} since 6 { is_packed });
+} since 6 { is_packed, telephone_code_version });
 
 /// The object of an archive or of a segment.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -153,6 +155,12 @@ impl State {
     pub fn listed_meeting(&self, id: MeetingId) -> Option<Cow<'_, Meeting>> {
         let archived = || self.archive(id).map(|archive| Cow::Owned(self.without_erased(archive)));
         self.meeting(id).map(Cow::Borrowed).or_else(archived)
+    }
+
+    /// The [version of a meeting's telephone code](Meeting::telephone_code_version), without decoding an archived record.
+    #[must_use]
+    pub fn telephone_code_version(&self, id: MeetingId) -> Option<u32> {
+        self.meeting(id).map_or_else(|| self.archive(id)?.telephone_code_version, Meeting::telephone_code_version)
     }
 
     /// Whether a meeting exists, resident or archived.

@@ -6,7 +6,7 @@ import { directionOf } from '../../text/locale';
 import { telephoneText as words } from './en-live';
 
 /** The settings that decide whether callers can get in. */
-export interface Entry {
+interface Entry {
   admitsGuests: boolean;
   isEncrypted: boolean;
   needsRegistration: boolean;
@@ -17,14 +17,6 @@ export type Obstacle = keyof typeof words.obstacles;
 /** A learning platform creates its rooms without `guests_allowed`, and they can still admit callers. */
 export const isPlatformRoom = ({ creator_id: creator }: PlannedMeeting): boolean =>
   /^plenary-app:[^:]*$/u.test(creator);
-
-export function entryOf(meeting: PlannedMeeting): Entry {
-  return {
-    admitsGuests: meeting.guests_allowed || isPlatformRoom(meeting),
-    isEncrypted: meeting.e2ee,
-    needsRegistration: (meeting.webinar?.registration ?? 'off') !== 'off',
-  };
-}
 
 export function obstacleOf({ admitsGuests, isEncrypted, needsRegistration }: Entry): Obstacle | undefined {
   if (isEncrypted) return 'encryption';

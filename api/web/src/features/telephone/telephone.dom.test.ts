@@ -1,5 +1,5 @@
-import { type CurrentUser, type PlannedMeeting, Scheduling } from '@plenary/client';
-import { render, screen, within } from '@testing-library/svelte/pure';
+import { type CurrentUser, Scheduling, type TelephoneAvailability } from '@plenary/client';
+import { render, screen, waitFor, within } from '@testing-library/svelte/pure';
 import { expect, it } from 'vitest';
 
 import { actionsFor } from '../../call/participant-actions';
@@ -13,11 +13,11 @@ import MeetingForm from '../scheduling/MeetingForm.svelte';
 const DIAL_IN = { code: '481902773615', numbers: [{ number: '+1 555 0100', label: '', url: 'tel:+15550100' }] };
 const BY_DEFAULT = ownPolicy({ meeting_defaults: { ...OPEN.meeting_defaults, telephone_enabled: true } });
 
-async function openControls(me: Partial<CurrentUser>, meeting: Partial<PlannedMeeting>): Promise<void> {
-  await joinAs('host');
-  server.respond('GET /api/me', me);
-  server.respond(`GET ${MEETING}`, { guests_allowed: true, creator_id: 'ada', ...meeting });
+async function openControls(availability: TelephoneAvailability): Promise<void> {
+  const call = await joinAs('host');
+  server.respond(`GET ${MEETING}/telephone`, { telephone: null, availability });
   await user.keyboard('k');
+  await waitFor(() => expect(call.telephone.availability).toBe(availability));
 }
 
 async function schedule(me: Partial<CurrentUser>, fields: Record<string, string> = {}): Promise<unknown> {
@@ -49,8 +49,8 @@ it('turns off a stored setting that had no effect, but only if the host does', (
   expect(changesOf({ ...before, allowsGuests: true, telephone: false }, before).telephone_enabled).toBe(false);
 });
 
-it("opens a platform's room to callers during the call, and closes it", async () => {
-  await openControls({ has_telephone: true }, { guests_allowed: false, creator_id: 'plenary-app:lms' });
+it('opens a meeting to callers during the call, and closes it', async () => {
+  await openControls('available');
   server.respond(`PATCH ${MEETING}`, { telephone: DIAL_IN });
   await click('allow-telephone');
   expect(await server.received(`PATCH ${MEETING}`)).toEqual({ telephone_enabled: true });
@@ -61,15 +61,18 @@ it("opens a platform's room to callers during the call, and closes it", async ()
   await isGone('dial-in');
 });
 
-const REGISTRATION = { registration: 'approval', backstage: false, presenters_answer: false, review_questions: false };
+it('offers no switch in the call if the server has no number', async () => {
+  await openControls('no_number');
+  expect(textsOf('allow-telephone')).toEqual([]);
+});
 
 it.each([
-  ['admits none', {}, { guests_allowed: false }],
-  ['can’t join an end-to-end encrypted', {}, { e2ee: true }],
-  ['needs registration', {}, { webinar: REGISTRATION }],
-  ['doesn’t let you', { policy: ownPolicy({ rights: ['host'] }) }, {}],
-])('says why a meeting can’t be opened: %s', async (reason, me, meeting) => {
-  await openControls({ has_telephone: true, ...me }, meeting);
+  ['admits none', 'guests'],
+  ['can’t join an end-to-end encrypted', 'encryption'],
+  ['needs registration', 'registration'],
+  ['doesn’t let you', 'policy'],
+] as const)('says why a meeting can’t be opened: %s', async (reason, availability) => {
+  await openControls(availability);
   await shows('panel-host', reason);
   await click('allow-telephone');
   server.checkNothingElse();

@@ -2,10 +2,11 @@
 
 use super::actions::{Action, allows, allows_room_token};
 use super::periods::sees_everything;
-use super::{Place, Standing};
-use crate::model::{Participant, ParticipantStatus, Role, Timestamp};
+use super::{Place, Principal, Standing};
+use crate::model::{Meeting, Participant, ParticipantStatus, Role, Timestamp, UserId};
+use crate::state::archives::people::Membership;
 use crate::state::index::is_live;
-use crate::state::{Periods, Rejection};
+use crate::state::{Periods, Rejection, State};
 
 /// Why a person may not perform an action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -24,6 +25,19 @@ pub enum Denial {
 impl From<Rejection> for Denial {
     fn from(rejection: Rejection) -> Self {
         Self::Rejected(rejection)
+    }
+}
+
+impl State {
+    /// Whether an email to this address may have the [telephone code](Standing::sees_telephone_code).
+    #[must_use]
+    pub fn address_sees_telephone_code(&self, meeting: &Meeting, address: &str) -> bool {
+        let sees_code = |user: &UserId| {
+            let who = Principal { tenant: &meeting.tenant, user: Some(user), email: Some(address), is_guest: false };
+            self.standing(meeting, who).sees_telephone_code()
+        };
+        UserId::of_address(address).as_ref().is_none_or(sees_code)
+            && self.users_at(&meeting.tenant, address).all(sees_code)
     }
 }
 
@@ -107,6 +121,23 @@ impl Standing<'_> {
         let is_kept_apart = (self.meeting.is_webinar() || self.link().is_some())
             && self.role().is_none_or(|role| role == Role::Attendee);
         !self.who.is_guest && !is_kept_apart || self.is_creator()
+    }
+
+    /// Whether the meeting's details include the telephone code for them. A caller is a new guest, so the code would lead
+    /// around a removal or a move to the waiting room, and into occurrences to which a former visitor is not invited.
+    #[must_use]
+    pub fn sees_telephone_code(&self) -> bool {
+        if self.is_creator() {
+            return true;
+        }
+        if let Some(user) = self.who.user.filter(|_| self.state.archive(self.meeting.id).is_some()) {
+            // An archive does not tell who attended the latest occurrence, or was moved out of one that is still live.
+            let memberships = self.state.archived_memberships(self.meeting, user, self.who.email);
+            let is_member = memberships.into_iter().flatten().all(|one| one == Membership::Member);
+            return is_member && self.is_invited() && !is_live(self.meeting);
+        }
+        matches!(self.place, Place::Inside | Place::Away | Place::Outside)
+            && (!self.has_missed_occurrence() || self.is_invited())
     }
 
     /// The periods whose content and people they may see.

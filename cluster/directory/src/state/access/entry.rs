@@ -36,8 +36,7 @@ impl State {
     /// # Errors
     /// What keeps callers out.
     pub fn check_callers(&self, meeting: &Meeting) -> Result<(), Rejection> {
-        let is_enabled =
-            meeting.telephone_enabled && self.creator_has_right(&meeting.tenant, &meeting.creator, Right::AdmitCallers);
+        let is_enabled = self.has_telephone_enabled(meeting);
         if is_enabled && meeting.e2ee {
             return Err(Rejection::MeetingEncrypted);
         }
@@ -48,6 +47,10 @@ impl State {
             return Err(RegistrationRejection::Required.into());
         }
         Ok(self.check_guest(meeting, None, None)?)
+    }
+
+    fn has_telephone_enabled(&self, meeting: &Meeting) -> bool {
+        meeting.telephone_enabled && self.creator_has_right(&meeting.tenant, &meeting.creator, Right::AdmitCallers)
     }
 
     /// Whether a meeting's rule for guests lets callers in. An application's room lacks `guests_allowed` only so that its
@@ -157,6 +160,7 @@ impl Standing<'_> {
             || !self.meeting.locked
                 && !self.needs_admission()
                 && !self.needs_account()
+                && (!self.is_telephone() || self.state.has_telephone_enabled(self.meeting))
                 && !self.needs_registration()
                 && self.check_policy().is_ok()
     }

@@ -132,6 +132,7 @@ impl State {
             messages: 0,
             bytes: 0,
             is_packed: self.has_packs(),
+            telephone_code_version: meeting.telephone_code_version(),
         };
         declarations().for_each(|kind| (kind.archiving.summarise)(self, id, &mut archive));
         self.trim_outbox_texts();

@@ -16,6 +16,7 @@ impl State {
                 of.waiting_room_enabled,
                 is_current && !of.guests_allowed,
                 has_registration,
+                !of.telephone_enabled,
             ]
         };
         let has_more = |one, other| barriers(one).into_iter().zip(barriers(other)).any(|(one, other)| one && !other);

@@ -43,7 +43,8 @@ impl State {
     }
 
     /// Whether a meeting's creator has a right that its settings need. A creator who is gone limits nothing.
-    pub(crate) fn creator_has_right(&self, tenant: &TenantId, creator: &UserId, right: Right) -> bool {
+    #[must_use]
+    pub fn creator_has_right(&self, tenant: &TenantId, creator: &UserId, right: Right) -> bool {
         let is_erased = || creator.looks_erased() && !self.knows_user(tenant, creator);
         self.policy(tenant).is_none_or(|policy| policy.allows(self.creator_role(tenant, creator), right))
             || self.cluster_version() >= 5 && (is_erased() || self.has_lost_access(tenant, creator))

@@ -60,6 +60,13 @@ impl State {
         }
     }
 
+    /// Whether the policy lets guests who are not invited into a user's meetings.
+    #[must_use]
+    pub fn policy_admits_guests(&self, tenant: &TenantId, creator: &UserId) -> bool {
+        self.creator_has_right(tenant, creator, Right::AdmitGuests)
+            && self.policy(tenant).is_none_or(|policy| policy.limits().guests_allowed)
+    }
+
     /// The permissions of breakout rooms without those that the policy locks.
     pub(crate) fn unlocked(&self, tenant: &TenantId, wanted: BreakoutPermissions) -> BreakoutPermissions {
         self.policy(tenant).map_or(wanted, |policy| wanted.within(policy.limits().attendee_permissions))
@@ -103,9 +110,8 @@ impl State {
             guests_allowed: values.guests_allowed && self.creator_has_right(tenant, creator, Right::AdmitGuests),
             telephone_enabled: values.telephone_enabled
                 && has_host
-                && [Right::AdmitGuests, Right::AdmitCallers]
-                    .into_iter()
-                    .all(|right| self.creator_has_right(tenant, creator, right)),
+                && self.creator_has_right(tenant, creator, Right::AdmitCallers)
+                && self.policy_admits_guests(tenant, creator),
             ..values
         }
     }
