@@ -44,12 +44,12 @@ impl RtpReader {
         let header = Header::read(datagram).filter(|header| datagram[0] >> 6 == 2 && !(64..96).contains(&header.pt))?;
         let mut payload = match &mut self.opener {
             None => datagram[header.length..].into(),
-            Some(opener) => (0..=self.rollovers).find_map(|count| {
-                match opener.open_rtp_after(count, now, &header, datagram) {
+            Some(opener) => {
+                (0..=self.rollovers).find_map(|count| match opener.open_rtp_after(count, now, &header, datagram) {
                     Opened::New(_, payload) => Some(payload),
                     Opened::Replayed | Opened::Foreign => None,
-                }
-            })?,
+                })?
+            }
         };
         self.rollovers = 0;
         if header.is_padded {

@@ -50,6 +50,7 @@ pub struct CallOptions {
 }
 
 #[derive(Debug)]
+#[expect(clippy::large_enum_variant, reason = "an input is never stored")]
 pub enum CallInput<'a> {
     Timeout,
     /// In place of a timeout, while another node may have the call: the frames that are due are not sent.

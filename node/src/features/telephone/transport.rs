@@ -48,6 +48,7 @@ pub(crate) struct SipPorts {
     pub(crate) tls: Option<TcpListener>,
 }
 
+#[expect(clippy::large_enum_variant, reason = "nearly all events are messages")]
 pub(super) enum Event {
     Message(Flow, SipMessage),
     /// With the error, if this node could not open the connection.
