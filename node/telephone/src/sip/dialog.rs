@@ -56,7 +56,7 @@ impl fmt::Debug for Dialog {
 }
 
 impl Dialog {
-    /// The dialog that answering an INVITE creates. `None` if it has no `Contact`.
+    /// The dialog that answering an INVITE creates. `None` if it has no `Contact`, or no tag in `From`.
     pub(super) fn new(invite: &Request, source: Flow, trunk: &Trunk, own: IpAddr, random: &mut Random) -> Option<Self> {
         let headers = &invite.headers;
         let [from, to, contact] =
@@ -69,7 +69,11 @@ impl Dialog {
         let named = first_hop.host().filter(|host| matches!(host, Host::Name(_))).map(host_text);
         let number = [&invite.uri, &to.uri].into_iter().find_map(|uri| trunk.number(&message::user(uri)));
         let is_private = message::tokens(headers, &HeaderName::Privacy).iter().any(|kind| kind != "none");
-        let caller_tag = from.tag().map(|tag| format!(";tag={}", message::text(tag))).unwrap_or_default();
+        // Without a tag in `To`, this side's re-INVITE would start a new call.
+        let is_token = |tag: &&[u8]| {
+            !tag.is_empty() && tag.iter().all(|byte| byte.is_ascii_graphic() && !b"\",;<>".contains(byte))
+        };
+        let caller_tag = message::text(from.tag().filter(is_token)?);
         Some(Self {
             trunk: trunk.name.clone(),
             language: number.or_else(|| trunk.numbers.first()).map(|one| one.language.clone()).unwrap_or_default(),
@@ -78,7 +82,7 @@ impl Dialog {
             call_id: message::value(headers, &HeaderName::CallId)?,
             own_tag: random.token(),
             own_uri: to.uri.to_string(),
-            caller: format!("<{}>{caller_tag}", from.uri),
+            caller: format!("<{}>;tag={caller_tag}", from.uri),
             target: contact.uri.to_string(),
             routes: routes.iter().map(|route| format!("<{}>", route.uri)).collect(),
             next_hop: Flow { transport: source.transport, peer },

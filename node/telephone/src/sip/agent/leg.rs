@@ -103,7 +103,7 @@ impl Leg {
         ports: &mut impl Ports,
     ) -> Result<Self, (Status, Fields)> {
         let dialog = Dialog::new(invite, source, trunk, context.local.ip, &mut context.random);
-        let dialog = dialog.ok_or_else(|| ((400, "Missing Contact"), vec![]))?;
+        let dialog = dialog.ok_or_else(|| ((400, "Missing Contact Or From Tag"), vec![]))?;
         let mut leg = Self { phase: Phase::Answered, ..Self::taken_over(call, index, dialog, 0, 0) };
         let mut fields = leg.adopt_request(context, trunk, invite)?;
         leg.port = ports.open(call).ok_or_else(|| ((486, "Busy Here"), vec![]))?;
