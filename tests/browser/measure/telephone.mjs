@@ -159,8 +159,9 @@ const MEASUREMENTS = {
         if (Math.random() >= loss) setTimeout(send, Math.random() * jitterMs, packet);
       };
       listener.listen = (payload) => received.push(payload);
-      await sleep(2 * Number(values.seconds) * 1000 + PACKET_MS);
+      await sleep(2 * Number(values.seconds) * 1000);
       [speaker.hasEnded, listener.hasEnded] = [true, true];
+      await sleep(jitterMs + PACKET_MS);
       const files = Object.entries({ sent, received }).map(([name, payloads]) => {
         writeFileSync(join(home, name), Int16Array.from(Buffer.concat(payloads), (byte) => 32_767 * fromMuLaw(byte)));
         return join(home, name);

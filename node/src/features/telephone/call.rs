@@ -1,7 +1,7 @@
 //! The loop of one call: its RTP port, its signalling connection, and its way to a media worker.
 
 use std::collections::HashMap;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,8 +13,6 @@ use plenary_media::io::{HostCandidate, Path, Train};
 use plenary_telephone::{
     Call, CallInput, CallKey, CallOptions, CallOutput, Dialog, FRAME, Farewell, Reception, Refusal, Trunk,
 };
-use socket2::SockRef;
-use tokio::net::UdpSocket;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout};
@@ -35,6 +33,9 @@ const HANDOVER: Duration = Duration::from_secs(1);
 /// the stall too, and close the fence.
 const MAX_LATENESS: Duration = Duration::from_millis(500);
 const DOUBT: Duration = Duration::from_millis(100);
+
+/// The datagrams that are read for one frame. A flood of one call's port must not delay the other calls.
+const MAX_DATAGRAMS: usize = 256;
 
 /// A message from the exchange. The channel closes when the call has ended.
 pub(super) enum Order {
@@ -90,7 +91,7 @@ struct Driver {
 }
 
 /// Returns why this node hangs up, unless the call has ended otherwise.
-pub(super) async fn run(start: Start, socket: std::net::UdpSocket, orders: mpsc::Receiver<Order>) -> Option<Farewell> {
+pub(super) async fn run(start: Start, socket: UdpSocket, orders: mpsc::Receiver<Order>) -> Option<Farewell> {
     let (now, (queue, trains), Record { dialog, is_muted, .. }) = (Instant::now(), client_queue(), &start.record);
     let phase = u64::try_from((now - start.frames_since).as_nanos() % FRAME.as_nanos()).expect("less than a frame");
     let options = CallOptions {
@@ -110,7 +111,7 @@ pub(super) async fn run(start: Start, socket: std::net::UdpSocket, orders: mpsc:
     steps.spawn_on(store.map(|()| Step::Done), &start.services.main);
     let mut driver = Driver {
         call: Call::new(now.into_std(), options),
-        socket: UdpSocket::from_std(socket).expect("it runs on a runtime"),
+        socket,
         record,
         line: None,
         steps,
@@ -128,7 +129,6 @@ pub(super) async fn run(start: Start, socket: std::net::UdpSocket, orders: mpsc:
 
 impl Driver {
     async fn run(&mut self, mut orders: mpsc::Receiver<Order>, mut trains: QueuedTrains) -> End {
-        let mut buffer = [0; 1_500];
         let mut frame = std::pin::pin!(sleep_until(self.call.poll_timeout().into()));
         loop {
             if let Some(farewell) = self.carry_out().await {
@@ -146,9 +146,6 @@ impl Driver {
                     Some(Order::Release) => return End::Released,
                     None => return End::Ended,
                 },
-                received = self.socket.recv_from(&mut buffer) => if let Ok((length, source)) = received {
-                    self.input(CallInput::Rtp { source: canonical(source), contents: &buffer[..length] });
-                },
                 Some((source, train)) = trains.next(), if !self.call.is_steady() => self.handle_train(source, &train),
                 Some(frame) = async { Some(line?.next().await) } => match frame {
                     Some(frame) => self.input(CallInput::Frame(frame)),
@@ -162,6 +159,7 @@ impl Driver {
                 },
                 Some(Ok(step)) = self.steps.join_next() => self.handle_step(step),
                 () = &mut frame => {
+                    self.read_rtp();
                     while let Some((source, train)) = trains.try_next() {
                         self.handle_train(source, &train);
                     }
@@ -173,6 +171,15 @@ impl Driver {
 
     fn input(&mut self, input: CallInput<'_>) {
         self.call.handle_input(Instant::now().into_std(), input);
+    }
+
+    /// RTP is read once for each frame. That adds 10 ms on average, and saves waking a thread for each packet.
+    fn read_rtp(&mut self) {
+        let mut buffer = [0; 1_500];
+        for _ in 0..MAX_DATAGRAMS {
+            let Ok((length, source)) = self.socket.recv_from(&mut buffer) else { return };
+            self.input(CallInput::Rtp { source: canonical(source), contents: &buffer[..length] });
+        }
     }
 
     fn handle_train(&mut self, source: SocketAddr, train: &Train) {
@@ -223,9 +230,7 @@ impl Driver {
     async fn carry_out(&mut self) -> Option<Farewell> {
         while let Some(output) = self.call.poll_output() {
             match output {
-                CallOutput::Rtp { destination, contents } => {
-                    drop(SockRef::from(&self.socket).send_to(&contents, &destination.into()))
-                }
+                CallOutput::Rtp { destination, contents } => drop(self.socket.send_to(&contents, destination)),
                 CallOutput::Datagram { source, destination, contents } => {
                     let path = Path { client: source, host_candidate: HostCandidate::Udp(destination) };
                     let link =
