@@ -29,7 +29,7 @@ use plenary_api::telephone::Callers;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
-use plenary_telephone::Prompts;
+use plenary_telephone::{Prompts, SharedPackets};
 use tokio::runtime::Handle;
 
 pub(crate) use self::exchange::Exchange;
@@ -50,6 +50,7 @@ pub(crate) struct Services {
     /// The cluster's secret, which seals the records.
     pub(crate) secret: Vec<u8>,
     pub(crate) prompts: Arc<Prompts>,
+    pub(crate) packets: Arc<SharedPackets>,
     pub(crate) status: Arc<status::Status>,
     /// The threads for everything but sound, which must not wait for joins.
     pub(crate) main: Handle,

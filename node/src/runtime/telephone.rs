@@ -64,6 +64,7 @@ impl Parts {
             fence: Arc::clone(self.workers.fence()),
             secret: self.identity.keys().first_secret().as_bytes().to_vec(),
             prompts: Arc::new(settings::prompts(config)?),
+            packets: Arc::default(),
             status,
             main: Handle::current(),
         };

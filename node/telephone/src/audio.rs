@@ -3,6 +3,7 @@
 
 pub(crate) mod codec;
 mod concealment;
+pub(crate) mod decoding;
 pub(crate) mod microphone;
 pub(crate) mod mixer;
 pub(crate) mod reordering;
@@ -42,10 +43,10 @@ pub(crate) fn opus_decoder(rate: usize) -> opus_pure::OpusDecoder {
     opus_pure::OpusDecoder::new(i32::try_from(rate).expect("a rate of Opus"), 1).expect("a rate of Opus")
 }
 
-/// Decodes a packet, or conceals a lost frame if the payload is empty. An invalid packet gives no samples.
+/// An invalid packet gives no samples.
 pub(crate) fn decode_opus(decoder: &mut opus_pure::OpusDecoder, rate: usize, payload: &[u8]) -> Vec<f32> {
     // RFC 6716 §3.2: a packet has at most 120 ms.
-    let longest = frame_length(rate) * if payload.is_empty() { 1 } else { 6 };
+    let longest = 6 * frame_length(rate);
     let mut samples = vec![0.0; longest];
     let length = decoder.decode(payload, longest, &mut samples).unwrap_or(0);
     samples.truncate(length);

@@ -19,6 +19,7 @@ pub use self::menu::{Farewell, Refusal};
 pub use self::rtp_stream::Reception;
 use self::rtp_stream::RtpStream;
 use self::session::Session;
+use crate::audio::decoding::SharedPackets;
 use crate::audio::microphone::Microphone;
 use crate::audio::{FRAME, frame_length};
 use crate::prompts::{Player, Prompts};
@@ -38,6 +39,7 @@ pub struct CallOptions {
     pub media: MediaPlan,
     pub language: String,
     pub prompts: Arc<Prompts>,
+    pub packets: Arc<SharedPackets>,
     /// The settings of a PeerConnection with Opus, in RTP mode.
     pub rtc: RtcConfig,
     /// How long the call has run on other nodes.
@@ -114,6 +116,7 @@ pub struct Call {
     microphone: Microphone,
     session: Option<Session>,
     rtc: RtcConfig,
+    packets: Arc<SharedPackets>,
     addresses: RelayedAddresses,
     next_frame: Instant,
     probe_at: Instant,
@@ -123,7 +126,7 @@ pub struct Call {
 impl Call {
     #[must_use]
     pub fn new(now: Instant, options: CallOptions) -> Self {
-        let CallOptions { trunk, media, language, prompts, rtc, age, seated, first_frame, seed } = options;
+        let CallOptions { trunk, media, language, prompts, packets, rtc, age, seated, first_frame, seed } = options;
         let mut random = Random::new(seed);
         let mut call = Self {
             addresses: RelayedAddresses::new(u64::from_be_bytes(random.bytes())),
@@ -132,6 +135,7 @@ impl Call {
             microphone: Microphone::default(),
             session: None,
             rtc,
+            packets,
             next_frame: first_frame,
             probe_at: now + PROBE_AFTER,
             outputs: VecDeque::new(),
@@ -155,7 +159,9 @@ impl Call {
             CallInput::Media(media) => self.rtp.renegotiate(now, media.clone()),
             CallInput::Seated(result) => self.menu.handle_seated(now, result),
             CallInput::Connected(result) => {
-                self.session = result.is_ok().then(|| Session::new(now, self.rtc.clone(), self.addresses));
+                self.session = result
+                    .is_ok()
+                    .then(|| Session::new(now, self.rtc.clone(), self.addresses, Arc::clone(&self.packets)));
                 self.menu.handle_connected(now, result);
             }
             CallInput::Frame(frame) => {

@@ -23,6 +23,7 @@ mod sip;
 mod trunk;
 
 pub use audio::FRAME;
+pub use audio::decoding::SharedPackets;
 pub use call::{Call, CallInput, CallOptions, CallOutput, Farewell, Reception, Refusal};
 pub use prompts::{Prompt, PromptError, Prompts};
 pub use sip::agent::{Agent, AgentInput, AgentOutput, CallKey, Ending, Local, Ports, Role};

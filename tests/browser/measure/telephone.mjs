@@ -15,7 +15,7 @@ import { BUILT_IN_PROMPTS } from '../lib/tones.mjs';
 import { cpuSeconds } from './classes/cpu.mjs';
 import { PACKET_BYTES, PACKET_MS, Trunk } from './telephone/caller.mjs';
 
-const PARTS = { lecture: [200, 400], meetings: [50, 100, 200], speech: [2] };
+const PARTS = { lecture: [200, 400], meetings: [50, 100], speech: [2] };
 const options = { callers: { type: 'string' }, codec: { type: 'string' }, seconds: { type: 'string', default: '15' }, help: { type: 'boolean', short: 'h' } };
 const { values, positionals } = parseArgs({ options, allowPositionals: true });
 if (values.help || !positionals.every((part) => part in PARTS)) {

@@ -118,6 +118,7 @@ impl Exchange {
             media: dialog.media.expect("a confirmed dialog has media"),
             language: dialog.language,
             prompts: Arc::default(),
+            packets: Arc::default(),
             rtc: str0m::RtcConfig::new(),
             age: Duration::ZERO,
             seated: None,

@@ -99,6 +99,7 @@ pub(super) async fn run(start: Start, socket: UdpSocket, orders: mpsc::Receiver<
         media: dialog.media.clone().expect("a confirmed dialog has media"),
         language: dialog.language.clone(),
         prompts: Arc::clone(&start.services.prompts),
+        packets: Arc::clone(&start.services.packets),
         rtc: plenary_participant::audio_config(),
         age: start.age,
         seated: start.record.seat().map(|_| *is_muted),

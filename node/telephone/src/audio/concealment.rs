@@ -9,6 +9,9 @@ pub(super) const LONGEST_MS: usize = 60;
 /// The sound after a gap is blended in over this time.
 const BLEND_MS: usize = 4;
 
+/// Below this power, -60 dBov, there is nothing to repeat.
+const SILENCE: f32 = 1e-6;
+
 pub(super) struct Concealment {
     per_ms: usize,
     history: Vec<f32>,
@@ -31,7 +34,12 @@ impl Concealment {
         self.history.drain(..samples.len());
     }
 
+    /// Several calls in a row continue one gap, each time from the faded sound before.
     pub(super) fn conceal(&mut self, length: usize) -> Vec<f32> {
+        if super::power(&self.history) < SILENCE {
+            self.continuation.clear();
+            return vec![0.0; length];
+        }
         let end = self.history.len();
         let window = (HISTORY_MS - PERIOD_MS.end) * self.per_ms;
         let similarity = |period: usize| {

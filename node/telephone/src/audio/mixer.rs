@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use opus_pure::OpusDecoder;
-
-use super::{decode_opus, frame_length, opus_decoder};
+use super::concealment::Concealment;
+use super::decoding::{Packet, SharedPackets};
+use super::frame_length;
 
 /// The most packets that may wait. A caller gains nothing from sound that is a second old.
 const MAX_PACKETS: usize = 25;
@@ -23,12 +23,16 @@ const RELAX_AFTER: u32 = 500;
 /// `K` identifies a stream.
 pub(crate) struct Mixer<K> {
     rate: usize,
+    shared: Arc<SharedPackets>,
     streams: BTreeMap<K, Stream>,
 }
 
 struct Stream {
-    decoder: OpusDecoder,
-    packets: BTreeMap<u64, Arc<[u8]>>,
+    packets: BTreeMap<u64, Arc<Packet>>,
+    /// The last packet that was played.
+    played: Option<Arc<Packet>>,
+    /// Opus's own would change the decoder, which other callers need.
+    concealment: Concealment,
     samples: VecDeque<f32>,
     /// The sequence number that is due.
     next: u64,
@@ -43,12 +47,14 @@ struct Stream {
 }
 
 impl<K: Ord> Mixer<K> {
-    pub(crate) const fn new(rate: usize) -> Self {
-        Self { rate, streams: BTreeMap::new() }
+    pub(crate) const fn new(rate: usize, shared: Arc<SharedPackets>) -> Self {
+        Self { rate, shared, streams: BTreeMap::new() }
     }
 
-    pub(crate) const fn rate(&self) -> usize {
-        self.rate
+    pub(crate) fn set_rate(&mut self, rate: usize) {
+        if std::mem::replace(&mut self.rate, rate) != rate {
+            self.streams.clear();
+        }
     }
 
     pub(crate) fn push(&mut self, key: K, sequence: u64, payload: Arc<[u8]>) {
@@ -63,7 +69,8 @@ impl<K: Ord> Mixer<K> {
         } else if stream.packets.is_empty() && stream.missed > 0 && sequence == stream.next {
             stream.note_late();
         }
-        stream.packets.insert(sequence, payload);
+        let previous = stream.packets.values().next_back().or(stream.played.as_ref());
+        stream.packets.insert(sequence, self.shared.share(self.rate, payload, previous.map(Arc::as_ref)));
         if stream.packets.len() > MAX_PACKETS {
             stream.packets = stream.packets.split_off(&sequence.saturating_sub(stream.reserve.into()));
             stream.next = stream.packets.keys().next().copied().unwrap_or(sequence);
@@ -76,15 +83,31 @@ impl<K: Ord> Mixer<K> {
             stream.fill(self.rate);
             let length = mix.len().min(stream.samples.len());
             mix.iter_mut().zip(stream.samples.drain(..length)).for_each(|(sum, sample)| *sum += sample);
-            stream.adapt(self.rate);
+            stream.adapt();
         }
     }
 }
 
 impl Stream {
     fn new(rate: usize, next: u64) -> Self {
-        let (decoder, packets, samples) = (opus_decoder(rate), BTreeMap::new(), VecDeque::new());
-        Self { decoder, packets, samples, next, missed: u32::MAX, reserve: 0, hold: 0, spare_for: 0, punctual_for: 0 }
+        Self {
+            packets: BTreeMap::new(),
+            played: None,
+            concealment: Concealment::new(rate),
+            samples: VecDeque::new(),
+            next,
+            missed: u32::MAX,
+            reserve: 0,
+            hold: 0,
+            spare_for: 0,
+            punctual_for: 0,
+        }
+    }
+
+    fn decode(&mut self, sequence: u64, packet: Arc<Packet>) -> Vec<f32> {
+        let samples = packet.samples(self.played.as_deref()).to_vec();
+        (self.played, self.next) = (Some(packet), sequence + 1);
+        samples
     }
 
     fn note_late(&mut self) {
@@ -98,11 +121,11 @@ impl Stream {
             self.hold = self.hold.saturating_sub(1);
             match first {
                 Some(first) if *first.key() == self.next || self.missed >= MAX_CONCEALED => {
-                    let (sequence, payload) = first.remove_entry();
-                    (self.next, self.missed) = (sequence + 1, 0);
-                    if !payload.is_empty() {
-                        self.samples.extend(decode_opus(&mut self.decoder, rate, &payload));
-                    }
+                    let (sequence, packet) = first.remove_entry();
+                    let mut samples = self.decode(sequence, packet);
+                    self.concealment.pass(&mut samples);
+                    self.samples.extend(samples);
+                    self.missed = 0;
                     continue;
                 }
                 // A later packet is there, so this one is lost. Otherwise it may still come, and is then played late.
@@ -113,11 +136,11 @@ impl Stream {
             if self.missed > MAX_CONCEALED {
                 return;
             }
-            self.samples.extend(decode_opus(&mut self.decoder, rate, &[]));
+            self.samples.extend(self.concealment.conceal(frame_length(rate)));
         }
     }
 
-    fn adapt(&mut self, rate: usize) {
+    fn adapt(&mut self) {
         self.punctual_for += 1;
         if self.punctual_for == RELAX_AFTER {
             (self.reserve, self.punctual_for) = (self.reserve.saturating_sub(1), 0);
@@ -125,11 +148,11 @@ impl Stream {
         let spare = u32::try_from(self.packets.len()).expect("few packets wait").saturating_sub(self.reserve);
         self.spare_for = if spare > 0 { self.spare_for + spare } else { 0 };
         if self.spare_for >= SHRINK_AFTER
-            && let Some((sequence, payload)) = self.packets.pop_first()
+            && let Some((sequence, packet)) = self.packets.pop_first()
         {
             // The decoder needs every packet.
-            decode_opus(&mut self.decoder, rate, &payload);
-            (self.next, self.spare_for) = (sequence + 1, 0);
+            self.decode(sequence, packet);
+            self.spare_for = 0;
         }
     }
 }
@@ -152,7 +175,7 @@ mod tests {
     /// Twelve seconds of the mix, in frames.
     fn mix(mut arrivals: Vec<Arrival>) -> Vec<Vec<f32>> {
         arrivals.sort_by_key(|(after, _)| *after);
-        let (mut mixer, mut arrivals) = (Mixer::new(8_000), arrivals.into_iter().peekable());
+        let (mut mixer, mut arrivals) = (Mixer::new(8_000, Arc::default()), arrivals.into_iter().peekable());
         let frame = |number| {
             while let Some((_, (key, sequence, payload))) = arrivals.next_if(|(after, _)| *after <= FRAME * number) {
                 mixer.push(key, sequence, payload);

@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use plenary_media::io::RelayedAddresses;
@@ -16,6 +17,7 @@ use str0m::rtp::{ExtensionValues, RtpWrite};
 use str0m::{Candidate, Event, IceConnectionState, Input, Output, Rtc, RtcConfig};
 
 use super::CallOutput;
+use crate::audio::decoding::SharedPackets;
 use crate::audio::microphone::Frame;
 use crate::audio::mixer::Mixer;
 
@@ -43,7 +45,12 @@ pub(super) struct Session {
 }
 
 impl Session {
-    pub(super) fn new(now: Instant, config: RtcConfig, addresses: RelayedAddresses) -> Self {
+    pub(super) fn new(
+        now: Instant,
+        config: RtcConfig,
+        addresses: RelayedAddresses,
+        packets: Arc<SharedPackets>,
+    ) -> Self {
         let mut rtc = config.build(now);
         for address in [addresses.v4, addresses.v6] {
             rtc.add_local_candidate(Candidate::host(address, "udp").expect("these are unicast addresses"));
@@ -61,7 +68,7 @@ impl Session {
             sequence: 0,
             is_connected: false,
             has_failed: false,
-            mixer: Mixer::new(0),
+            mixer: Mixer::new(0, packets),
         }
     }
 
@@ -146,9 +153,7 @@ impl Session {
     /// Carries out what the inputs have left to do. `rate` is that of the trunk's codec.
     #[expect(clippy::wildcard_enum_match_arm, reason = "the other events of str0m don't concern audio")]
     pub(super) fn drive(&mut self, rate: usize, outputs: &mut VecDeque<CallOutput>) {
-        if self.mixer.rate() != rate {
-            self.mixer = Mixer::new(rate);
-        }
+        self.mixer.set_rate(rate);
         if self.offer.is_none() && self.slots.len() < self.wanted_slots {
             self.send_offer(outputs);
         }
