@@ -40,15 +40,17 @@ impl Doctor {
         if !trunks.iter().any(|(_, status)| works(status)) {
             let blocked = self.blocked_telephone_ports(address, tls_port).await;
             findings.extend((!blocked.is_empty()).then(|| {
-                let summary = format!("{} is blocked for other nodes at {}", blocked.join(", "), address.ip());
+                let summary = format!("{} at {}: probes are blocked", blocked.join(", "), address.ip());
                 let fix = "open these ports for the trunks' addresses, or correct `telephone.advertise`";
                 Finding::warning(CHECK, summary, "callers, unless the firewall lets only the trunks through", fix)
             }));
-            let stranger =
-                self.telephone.stranger.lock().map(|ip| format!("; the last one that was ignored came from {ip}"));
-            findings.extend(
-                stranger.map(|last| Finding::ok(CHECK, format!("calls from outside the trunks get no answer{last}"))),
-            );
+            // Once a trunk has called, strangers are most likely scanners.
+            let is_new = trunks.iter().all(|(_, status)| status.called_at.is_none());
+            findings.extend(self.telephone.stranger.lock().map(|ip| {
+                let summary = format!("a call from {ip} was ignored, because that address belongs to no trunk");
+                let fix = "if that is your provider or PBX, add it to the trunk's `addresses`";
+                if is_new { Finding::warning(CHECK, summary, "its callers", fix) } else { Finding::ok(CHECK, summary) }
+            }));
         }
         if findings.is_empty() { vec![Finding::ok(CHECK, "calls can reach this node")] } else { findings }
     }
@@ -89,7 +91,7 @@ fn judge(trunk: &str, status: &TrunkStatus, address: SocketAddr, media_ports: &s
     let failed = |cause: String, fix: &str| {
         Finding::problem(CHECK, format!("the registration at trunk \"{trunk}\" has failed: {cause}"), NOBODY_CALLS, fix)
     };
-    let reach = "check the trunk's `server` and `ca_file`, and that this machine may connect to it";
+    let reach = "check the trunk's `server`, with TLS also its `ca_file`, and that this machine may connect to it";
     let registration = match (&status.registration, &status.network_error) {
         (Some(RegistrationStatus::Registered), _) => {
             Some(Finding::ok(CHECK, format!("trunk \"{trunk}\" has this node's registration")))
@@ -152,7 +154,8 @@ fn fault_of(outcome: Outcome, address: SocketAddr, media_ports: &str) -> Option<
         Outcome::Unusable(reason) => (
             format!("could not be answered: {reason}"),
             "these calls are refused",
-            "change the trunk's settings".to_owned(),
+            "change the provider's or PBX's settings; if it has no SRTP, set the trunk's `srtp` to \"optional\""
+                .to_owned(),
         ),
         Outcome::TakeoverFailed => (
             "ended because the trunk did not let this node take them over".to_owned(),

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use plenary_api::Server;
-use plenary_telephone::{Local, Transport, Trunk};
+use plenary_telephone::Local;
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::runtime::Handle;
 
@@ -22,15 +22,13 @@ pub(super) async fn bind_sip(config: &Config) -> anyhow::Result<Option<SipPorts>
     if config.telephone.trunks.is_empty() {
         return Ok(None);
     }
-    // These checks need the inherited settings, so they can't be part of reading the configuration.
-    let uses_tls = |trunk: &Trunk| trunk.server.as_ref().is_some_and(|server| server.transport == Transport::Tls);
-    let needs_tls = settings::trunks(&config.telephone)?.iter().any(uses_tls);
-    let tls_listen =
-        tls_listen.or_else(|| (needs_tls && config.tls.is_on()).then(|| SocketAddr::new(listen.ip(), SIP_TLS_PORT)));
+    // `tls.domain` can be inherited, so this can't be checked when the file is read.
     anyhow::ensure!(
-        config.tls.is_on() || tls_listen.is_none() && !needs_tls,
-        "SIP over TLS needs a certificate: set `tls.domain`"
+        config.tls.is_on() || tls_listen.is_none(),
+        "`telephone.tls_listen` needs a certificate: set `tls.domain`"
     );
+    let needs_tls = settings::trunks(&config.telephone)?.iter().any(settings::uses_tls);
+    let tls_listen = tls_listen.or_else(|| needs_tls.then(|| SocketAddr::new(listen.ip(), SIP_TLS_PORT)));
     let tcp = TcpListener::bind(listen).await.map_err(|error| bind_error("telephone.listen", listen, &error))?;
     let udp =
         UdpSocket::bind(tcp.local_addr()?).await.map_err(|error| bind_error("telephone.listen", listen, &error))?;

@@ -4,7 +4,9 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use ipnet::IpNet;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{MapAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Secret;
 use super::network::ANY;
@@ -68,6 +70,7 @@ pub struct Trunk {
     pub srtp: Srtp,
     /// The trusted certificate authorities, as PEM; empty: those of the machine.
     pub ca: Secret,
+    #[serde(deserialize_with = "numbers")]
     pub numbers: Vec<Number>,
 }
 
@@ -80,7 +83,7 @@ pub enum Srtp {
 }
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default, expecting = "a table like { number = \"+1 555 0100\" }")]
+#[serde(deny_unknown_fields, default)]
 pub struct Number {
     pub number: String,
     /// Shown beside the number, such as a country.
@@ -91,4 +94,34 @@ pub struct Number {
 
 fn as_texts<S: Serializer>(ranges: &[IpNet], serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(ranges.iter().map(ToString::to_string))
+}
+
+/// A number that needs no other key can be written as a text.
+#[derive(Default)]
+struct WrittenNumber(Number);
+
+fn numbers<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Number>, D::Error> {
+    Ok(Vec::<WrittenNumber>::deserialize(deserializer)?.into_iter().map(|written| written.0).collect())
+}
+
+impl<'de> Deserialize<'de> for WrittenNumber {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(Self::default())
+    }
+}
+
+impl<'de> Visitor<'de> for WrittenNumber {
+    type Value = Self;
+
+    fn expecting(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("a number in quotation marks, or a table like { number = \"+1 555 0100\", language = \"en\" }")
+    }
+
+    fn visit_str<E>(self, number: &str) -> Result<Self, E> {
+        Ok(Self(Number { number: number.to_owned(), ..self.0 }))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, keys: A) -> Result<Self, A::Error> {
+        Number::deserialize(MapAccessDeserializer::new(keys)).map(Self)
+    }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use plenary_api::telephone::TelephoneNumber;
 use plenary_input::text::compatible;
-use plenary_telephone::{Account, Number, Prompts, Server, Trunk};
+use plenary_telephone::{Account, Number, Prompts, Server, Transport, Trunk};
 use rustls::ClientConfig;
 
 use crate::config::{self, Config, ConfigError, Srtp, invalid};
@@ -29,6 +29,11 @@ pub(crate) fn check(config: &Config) -> Result<(), ConfigError> {
     }
     media_ports(telephone)?;
     let (trunks, prompts) = (trunks(telephone)?, prompts(telephone)?);
+    if let Some(Trunk { name, .. }) = trunks.iter().find(|trunk| uses_tls(trunk) && !config.tls.is_on()) {
+        let problem =
+            "its `server` has TLS, for which this node needs a certificate: set `tls.domain`, or use another transport";
+        return Err(invalid(TRUNKS, &format!("trunk \"{name}\": {problem}")));
+    }
     let languages: Vec<&str> = prompts.languages().map(|(language, _)| language).collect();
     let mut numbers = trunks.iter().flat_map(|trunk| &trunk.numbers);
     if let Some(Number { language, .. }) = numbers.find(|one| !languages.contains(&one.language.as_str())) {
@@ -39,6 +44,10 @@ pub(crate) fn check(config: &Config) -> Result<(), ConfigError> {
         ));
     }
     telephone.trunks.iter().filter(|trunk| !trunk.ca.0.is_empty()).try_for_each(|trunk| tls_client(trunk).map(drop))
+}
+
+pub(crate) fn uses_tls(trunk: &Trunk) -> bool {
+    trunk.server.as_ref().is_some_and(|server| server.transport == Transport::Tls)
 }
 
 /// The numbers that invitations name.
@@ -218,11 +227,20 @@ mod tests {
             ("", "set `addresses` or `server`"),
             ("addresses = ['0.0.0.0/0']", "list the provider's addresses"),
             ("addresses = ['192.0.2.1']\nusername = 'a'\npassword = 'b'", "needs `server`"),
-            ("server = 'example.org'\nnumbers = ['+1 555 0100']", "{ number = "),
+            ("server = 'example.org'\nnumbers = ['call us']", "{ number = "),
+            ("server = 'sips:example.org'", "`tls.domain`"),
             ("server = 'example.org'\nnumbers = [{ number = '1', language = 'nl' }]", "ar, de, en"),
         ] {
             let problem = with_trunk(keys).err().unwrap_or_default();
             assert!(problem.contains(fix), "{keys}: {problem}");
+        }
+    }
+
+    #[test]
+    fn numbers_can_be_plain_texts() {
+        for written in ["'+1 555 0100'", "['+1 555 0100']", "['+1 555 0100', { number = '+1 555 0100' }]"] {
+            let config = with_trunk(&format!("server = 'example.org'\nnumbers = {written}")).unwrap();
+            assert_eq!(Vec::from_iter(numbers(&config.telephone).into_iter().map(|one| one.number)), ["+1 555 0100"]);
         }
     }
 }
