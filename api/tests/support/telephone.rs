@@ -1,4 +1,4 @@
-//! A server's telephone numbers, and a caller who speaks JSON.
+//! A server's telephone numbers, and a caller's signalling connection.
 
 use plenary_api::telephone::{Callers, Line, Refusal, Seat, TelephoneNumber};
 use serde_json::{Value, json};
