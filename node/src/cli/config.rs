@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use super::{print_warning, say};
 use crate::certificates::Certificates;
 use crate::config::Config;
-use crate::features::check_config;
+use crate::features::{check_config, telephone};
 use crate::membership::identity;
 use crate::membership::inheritance::Inheritance;
 use crate::telemetry;
@@ -42,6 +42,10 @@ impl Configuration {
         let (folder, is_readable) = (identity::folder(&config.data_dir), identity::exists(&config.data_dir));
         let inheritance = is_readable.then(|| Inheritance::apply(&mut config, folder, check_config)).transpose()?;
         // A node that has not joined yet may lack the domain that its other TLS settings need.
+        match telephone::settings::check_certificate(&config) {
+            Err(error) if !is_readable => print_warning(&error.to_string()),
+            checked => checked?,
+        }
         if config.tls.is_on() {
             config.apply_tls()?;
             let certificates = Certificates::open(&config)?;

@@ -38,16 +38,21 @@ impl Doctor {
                 && status.called_at.is_some_and(|at| at.elapsed() < PROOF_LASTS)
         };
         if !trunks.iter().any(|(_, status)| works(status)) {
+            let stranger = *self.telephone.stranger.lock();
             let blocked = self.blocked_telephone_ports(address, tls_port).await;
+            // The probes have connected as strangers.
+            *self.telephone.stranger.lock() = stranger;
             findings.extend((!blocked.is_empty()).then(|| {
                 let summary = format!("{} at {}: probes are blocked", blocked.join(", "), address.ip());
                 let fix = "open these ports for the trunks' addresses, or correct `telephone.advertise`";
                 Finding::warning(CHECK, summary, "callers, unless the firewall lets only the trunks through", fix)
             }));
-            // Once a trunk has called, strangers are most likely scanners.
-            let is_new = trunks.iter().all(|(_, status)| status.called_at.is_none());
-            findings.extend(self.telephone.stranger.lock().map(|ip| {
-                let summary = format!("a call from {ip} was ignored, because that address belongs to no trunk");
+            // Strangers are most likely scanners once a trunk has called, and while another node gets all calls.
+            let is_new = trunks.iter().all(|(_, status)| status.called_at.is_none())
+                && trunks.iter().any(|(_, status)| status.registration != Some(RegistrationStatus::Elsewhere));
+            findings.extend(stranger.map(|ip| {
+                let summary =
+                    format!("a call or connection from {ip} was ignored, because that address belongs to no trunk");
                 let fix = "if that is your provider or PBX, add it to the trunk's `addresses`";
                 if is_new { Finding::warning(CHECK, summary, "its callers", fix) } else { Finding::ok(CHECK, summary) }
             }));

@@ -22,11 +22,7 @@ pub(super) async fn bind_sip(config: &Config) -> anyhow::Result<Option<SipPorts>
     if config.telephone.trunks.is_empty() {
         return Ok(None);
     }
-    // `tls.domain` can be inherited, so this can't be checked when the file is read.
-    anyhow::ensure!(
-        config.tls.is_on() || tls_listen.is_none(),
-        "`telephone.tls_listen` needs a certificate: set `tls.domain`"
-    );
+    settings::check_certificate(config)?;
     let needs_tls = settings::trunks(&config.telephone)?.iter().any(settings::uses_tls);
     let tls_listen = tls_listen.or_else(|| needs_tls.then(|| SocketAddr::new(listen.ip(), SIP_TLS_PORT)));
     let tcp = TcpListener::bind(listen).await.map_err(|error| bind_error("telephone.listen", listen, &error))?;

@@ -116,8 +116,10 @@ pub struct Trunk {
     /// Further networks, for RTP only.
     pub media_networks: Vec<IpNet>,
     pub server: Option<Server>,
-    /// The addresses that the server's name has led to, the latest first.
+    /// The addresses that the server's name leads to.
     pub server_addresses: Vec<IpAddr>,
+    /// Those that it has led to before. They may still have calls, but get no registration.
+    pub earlier_addresses: Vec<IpAddr>,
     pub account: Option<Account>,
     pub requires_srtp: bool,
     pub numbers: Vec<Number>,
@@ -127,7 +129,9 @@ impl Trunk {
     /// Whether SIP may be exchanged with this address.
     #[must_use]
     pub fn has(&self, ip: IpAddr) -> bool {
-        self.server_addresses.contains(&ip) || self.networks.iter().any(|network| network.contains(&ip))
+        self.server_addresses.contains(&ip)
+            || self.earlier_addresses.contains(&ip)
+            || self.networks.iter().any(|network| network.contains(&ip))
     }
 
     /// A trunk whose server has TLS needs nothing else, and UDP can be forged.

@@ -1,7 +1,7 @@
 //! The loop around a node's SIP agent: it starts a task for each call, and follows the directory's takeovers.
 
 use std::collections::{BTreeMap, HashMap};
-use std::net::{IpAddr, UdpSocket};
+use std::net::UdpSocket;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -118,7 +118,8 @@ impl Exchange {
             tokio::select! {
                 () = cancelled.cancelled() => return self.stop().await,
                 Some(Ok((found, delay))) = lookups.join_next() => {
-                    self.add_addresses(found);
+                    let trunks = self.servers.update(&self.trunks, found);
+                    self.set_trunks(trunks);
                     let lookup = servers::look_up(Arc::clone(&self.trunks), Arc::clone(&self.services.status));
                     lookups.spawn(async move {
                         sleep(delay).await;
@@ -163,8 +164,8 @@ impl Exchange {
         drop(timeout(HANG_UP_TIME, finish).await);
     }
 
-    fn add_addresses(&mut self, found: Vec<Vec<IpAddr>>) {
-        self.trunks = self.servers.add(&self.trunks, found);
+    fn set_trunks(&mut self, trunks: Trunks) {
+        self.trunks = trunks;
         self.input(AgentInput::Trunks(Arc::clone(&self.trunks)));
     }
 
@@ -221,9 +222,9 @@ impl Exchange {
         // The server's name may have led to another address on the previous node.
         let peer = record.dialog.peer();
         let lacks = |trunk: &Trunk| trunk.name == record.dialog.trunk && trunk.server.is_some() && !trunk.has(peer);
-        if self.trunks.iter().any(|trunk| lacks(trunk)) {
-            let found = self.trunks.iter().map(|trunk| Vec::from_iter(lacks(trunk).then_some(peer))).collect();
-            self.add_addresses(found);
+        if let Some(index) = self.trunks.iter().position(|trunk| lacks(trunk)) {
+            let trunks = self.servers.add_earlier(&self.trunks, index, peer);
+            self.set_trunks(trunks);
         }
         let (socket, port) = self.capacity.open_port().unzip();
         let call = self.agent.take_over(Instant::now().into_std(), record.dialog.clone(), stored.generation, port)?;

@@ -1,6 +1,5 @@
 //! Keeps the addresses of the trunks' servers current.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -44,17 +43,42 @@ pub(super) async fn look_up(trunks: Trunks, status: Arc<Status>) -> (Vec<Vec<IpA
 pub(super) struct Servers(BTreeMap<(usize, IpAddr), Instant>);
 
 impl Servers {
-    /// The trunks with these further addresses, which come first.
-    pub(super) fn add(&mut self, trunks: &Trunks, found: impl IntoIterator<Item = Vec<IpAddr>>) -> Trunks {
+    /// The trunks after a lookup. One whose lookup has found nothing keeps its addresses.
+    pub(super) fn update(&mut self, trunks: &Trunks, found: Vec<Vec<IpAddr>>) -> Trunks {
         let now = Instant::now();
         self.0.retain(|_, at| now < *at + KEPT);
-        let update = |(index, (trunk, found)): (usize, (&Arc<Trunk>, Vec<IpAddr>))| {
-            self.0.extend(found.into_iter().map(|ip| ((index, ip), now)));
-            let mut known = Vec::from_iter(self.0.iter().filter(|((of, _), _)| *of == index));
-            known.sort_by_key(|(_, at)| Reverse(**at));
-            let server_addresses = known.into_iter().map(|((_, ip), _)| *ip).collect();
-            Arc::new(Trunk { server_addresses, ..Trunk::clone(trunk) })
+        let update = |(index, (trunk, mut found)): (usize, (&Arc<Trunk>, Vec<IpAddr>))| {
+            self.0.extend(found.iter().map(|ip| ((index, *ip), now)));
+            // Name servers rotate their answers, and the registration must not follow that.
+            found.sort_unstable();
+            let server_addresses = if found.is_empty() { trunk.server_addresses.clone() } else { found };
+            let known = self.0.keys().filter(|(of, _)| *of == index).map(|(_, ip)| *ip);
+            let earlier_addresses = known.filter(|ip| !server_addresses.contains(ip)).collect();
+            Arc::new(Trunk { server_addresses, earlier_addresses, ..Trunk::clone(trunk) })
         };
         trunks.iter().zip(found).enumerate().map(update).collect()
+    }
+
+    /// Adds an address that the name of a trunk's server has led to on another node.
+    pub(super) fn add_earlier(&mut self, trunks: &Trunks, index: usize, ip: IpAddr) -> Trunks {
+        self.0.insert((index, ip), Instant::now());
+        self.update(trunks, vec![Vec::new(); trunks.len()])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_that_the_name_has_left_keeps_its_calls_but_not_the_registration() {
+        let [old, new, foreign] = [1, 2, 3].map(|last| IpAddr::from([192, 0, 2, last]));
+        let (mut servers, mut trunks) = (Servers::default(), Trunks::from([Arc::default()]));
+        for found in [vec![old], vec![new], vec![]] {
+            trunks = servers.update(&trunks, vec![found]);
+        }
+        let trunk = &servers.add_earlier(&trunks, 0, foreign)[0];
+        assert_eq!(trunk.server_addresses, [new]);
+        assert!([old, new, foreign].into_iter().all(|ip| trunk.has(ip)));
     }
 }

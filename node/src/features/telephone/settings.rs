@@ -29,11 +29,6 @@ pub(crate) fn check(config: &Config) -> Result<(), ConfigError> {
     }
     media_ports(telephone)?;
     let (trunks, prompts) = (trunks(telephone)?, prompts(telephone)?);
-    if let Some(Trunk { name, .. }) = trunks.iter().find(|trunk| uses_tls(trunk) && !config.tls.is_on()) {
-        let problem =
-            "its `server` has TLS, for which this node needs a certificate: set `tls.domain`, or use another transport";
-        return Err(invalid(TRUNKS, &format!("trunk \"{name}\": {problem}")));
-    }
     let languages: Vec<&str> = prompts.languages().map(|(language, _)| language).collect();
     let mut numbers = trunks.iter().flat_map(|trunk| &trunk.numbers);
     if let Some(Number { language, .. }) = numbers.find(|one| !languages.contains(&one.language.as_str())) {
@@ -44,6 +39,19 @@ pub(crate) fn check(config: &Config) -> Result<(), ConfigError> {
         ));
     }
     telephone.trunks.iter().filter(|trunk| !trunk.ca.0.is_empty()).try_for_each(|trunk| tls_client(trunk).map(drop))
+}
+
+/// `tls.domain` can be inherited, so this can't be part of [`check`].
+pub(crate) fn check_certificate(config: &Config) -> Result<(), ConfigError> {
+    const NEEDS: &str = "needs a certificate: set `tls.domain`";
+    let telephone = &config.telephone;
+    if config.tls.is_on() || telephone.trunks.is_empty() {
+        Ok(())
+    } else if let Some(Trunk { name, .. }) = trunks(telephone)?.iter().find(|trunk| uses_tls(trunk)) {
+        Err(invalid(TRUNKS, &format!("trunk \"{name}\": with TLS, this node {NEEDS}, or use another transport")))
+    } else {
+        telephone.tls_listen.map_or(Ok(()), |_| Err(invalid("telephone.tls_listen", NEEDS)))
+    }
 }
 
 pub(crate) fn uses_tls(trunk: &Trunk) -> bool {
@@ -129,6 +137,7 @@ fn trunk(written: &config::Trunk) -> Result<Trunk, String> {
         networks: written.addresses.clone(),
         media_networks: written.media_addresses.clone(),
         server_addresses: Vec::new(),
+        earlier_addresses: Vec::new(),
         server,
         account,
         requires_srtp: written.srtp == Srtp::Required,
@@ -228,7 +237,6 @@ mod tests {
             ("addresses = ['0.0.0.0/0']", "list the provider's addresses"),
             ("addresses = ['192.0.2.1']\nusername = 'a'\npassword = 'b'", "needs `server`"),
             ("server = 'example.org'\nnumbers = ['call us']", "{ number = "),
-            ("server = 'sips:example.org'", "`tls.domain`"),
             ("server = 'example.org'\nnumbers = [{ number = '1', language = 'nl' }]", "ar, de, en"),
         ] {
             let problem = with_trunk(keys).err().unwrap_or_default();
@@ -242,5 +250,14 @@ mod tests {
             let config = with_trunk(&format!("server = 'example.org'\nnumbers = {written}")).unwrap();
             assert_eq!(Vec::from_iter(numbers(&config.telephone).into_iter().map(|one| one.number)), ["+1 555 0100"]);
         }
+    }
+
+    #[test]
+    fn a_trunk_with_tls_needs_a_domain_which_may_be_inherited() {
+        let mut config = with_trunk("server = 'sips:example.org'").unwrap();
+        assert!(check_certificate(&config).is_err_and(|error| error.to_string().contains("`tls.domain`")));
+        let cluster = load("tls.domain = 'meet.example.org'").unwrap();
+        config.inherit(&cluster.inheritable_values(), "the cluster", crate::features::check_config).unwrap();
+        assert_eq!((config.telephone.trunks.len(), check_certificate(&config).is_ok()), (1, true));
     }
 }

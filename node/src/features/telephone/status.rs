@@ -41,7 +41,7 @@ pub(crate) struct Status {
     pub(crate) address: OnceLock<(SocketAddr, Option<u16>)>,
     /// The connections that the TCP and the TLS port have accepted from anybody.
     pub(crate) accepted: [AtomicU64; 2],
-    /// The last address outside the trunks that has sent an INVITE.
+    /// The last address outside the trunks that has sent an INVITE or has connected.
     pub(crate) stranger: Mutex<Option<IpAddr>>,
     trunks: Mutex<BTreeMap<String, TrunkStatus>>,
 }

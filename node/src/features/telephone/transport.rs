@@ -181,11 +181,13 @@ impl Transports {
 
     fn accept(&mut self, trunks: &[Arc<Trunk>], stream: TcpStream, flow: Flow) {
         let is_secure = flow.transport == Transport::Tls;
-        self.status.accepted[usize::from(is_secure)].fetch_add(1, Ordering::Relaxed);
-        if !trunks.iter().any(|trunk| trunk.has(flow.peer.ip())) {
-            return self.foreign.increment(1);
+        let is_foreign = !trunks.iter().any(|trunk| trunk.has(flow.peer.ip()));
+        if is_foreign {
+            self.foreign.increment(1);
+            *self.status.stranger.lock() = Some(flow.peer.ip());
         }
-        if self.connections.len() < MAX_CONNECTIONS {
+        self.status.accepted[usize::from(is_secure)].fetch_add(1, Ordering::Relaxed);
+        if !is_foreign && self.connections.len() < MAX_CONNECTIONS {
             let acceptor = self.acceptor.clone().filter(|_| is_secure);
             self.serve(flow, false, async move {
                 tune(&stream)?;
