@@ -14,6 +14,9 @@ use super::{decode_opus, opus_decoder};
 /// who also share the previous packet, since their sound has the end of that one.
 const DISTINCT_BYTES: usize = 20;
 
+/// A new decoder distorts its first packets, so other callers must not get their sound from it.
+const WARM_UP: u8 = 5;
+
 /// The rate, the payload, and the number of the previous packet if that matters.
 type Key = (usize, Arc<[u8]>, Option<u64>);
 
@@ -57,18 +60,47 @@ impl SharedPackets {
     }
 }
 
-impl Packet {
-    /// `previous` was played before it.
-    pub(super) fn samples(&self, previous: Option<&Self>) -> &[f32] {
-        self.samples.get_or_init(|| {
-            let inherited = previous.and_then(|packet| packet.swap_decoder(None));
-            let mut decoder = inherited.unwrap_or_else(|| Box::new(opus_decoder(self.rate)));
-            // A packet without payload only fills its number.
-            let samples =
-                if self.payload.is_empty() { Vec::new() } else { decode_opus(&mut decoder, self.rate, &self.payload) };
-            self.swap_decoder(Some(decoder));
+/// Plays the packets of one stream to one caller.
+#[derive(Default)]
+pub(super) struct Listener {
+    played: Option<Arc<Packet>>,
+    /// The decoder of a listener who has shared no packet yet, and how many it has decoded.
+    own: Option<(Box<OpusDecoder>, u8)>,
+}
+
+impl Listener {
+    /// The last packet that was played.
+    pub(super) fn played(&self) -> Option<&Packet> {
+        self.played.as_deref()
+    }
+
+    pub(super) fn decode(&mut self, packet: Arc<Packet>) -> Vec<f32> {
+        let new_decoder = || Box::new(opus_decoder(packet.rate));
+        let (previous, mut own) = (self.played.replace(Arc::clone(&packet)), self.own.take());
+        if previous.is_none() && packet.samples.get().is_none() {
+            own = Some((new_decoder(), 0));
+        }
+        if let Some((mut decoder, count)) = own.take_if(|(_, count)| *count < WARM_UP && packet.samples.get().is_none())
+        {
+            let samples = packet.decode(&mut decoder);
+            self.own = Some((decoder, count + 1));
+            return samples;
+        }
+        let samples = packet.samples.get_or_init(|| {
+            let inherited = own.map(|(decoder, _)| decoder).or_else(|| previous?.swap_decoder(None));
+            let mut decoder = inherited.unwrap_or_else(new_decoder);
+            let samples = packet.decode(&mut decoder);
+            packet.swap_decoder(Some(decoder));
             samples
-        })
+        });
+        samples.clone()
+    }
+}
+
+impl Packet {
+    /// A packet without payload only fills its number.
+    fn decode(&self, decoder: &mut OpusDecoder) -> Vec<f32> {
+        if self.payload.is_empty() { Vec::new() } else { decode_opus(decoder, self.rate, &self.payload) }
     }
 
     fn swap_decoder(&self, decoder: Option<Box<OpusDecoder>>) -> Option<Box<OpusDecoder>> {
@@ -83,19 +115,30 @@ mod tests {
 
     #[test]
     fn callers_who_take_turns_hear_what_one_decoder_would_give() {
-        let (shared, mut alone, mut previous) = (SharedPackets::default(), opus_decoder(8_000), [None, None]);
-        for (turn, payload) in opus_tone(440.0, 200).into_iter().enumerate() {
-            let packets = previous
-                .each_ref()
-                .map(|one: &Option<Arc<Packet>>| shared.share(8_000, payload.clone(), one.as_deref()));
+        let (shared, mut alone) = (SharedPackets::default(), opus_decoder(8_000));
+        let mut listeners: [Listener; 2] = Default::default();
+        for payload in opus_tone(440.0, 200) {
+            let packets = listeners.each_ref().map(|one| shared.share(8_000, payload.clone(), one.played()));
             assert!(Arc::ptr_eq(&packets[0], &packets[1]));
-            assert_eq!(
-                packets[turn % 2].samples(previous[turn % 2].as_deref()),
-                decode_opus(&mut alone, 8_000, &payload)
-            );
-            previous = packets.map(Some);
+            let expected = decode_opus(&mut alone, 8_000, &payload);
+            assert!(listeners.iter_mut().all(|one| one.decode(Arc::clone(&packets[0])) == expected));
+            listeners.reverse();
         }
+        assert!(listeners.iter().all(|one| one.own.is_none()));
         assert!(shared.0.lock().unwrap().packets.len() < 100);
+    }
+
+    #[test]
+    fn a_newcomer_who_is_ahead_does_not_reset_the_decoder_of_others() {
+        let (shared, mut alone) = (SharedPackets::default(), opus_decoder(8_000));
+        let [mut earlier, mut newcomer] = <[Listener; 2]>::default();
+        for (number, payload) in opus_tone(440.0, 50 + usize::from(WARM_UP)).into_iter().enumerate() {
+            let packet = shared.share(8_000, payload.clone(), earlier.played());
+            if number >= 50 {
+                newcomer.decode(Arc::clone(&packet));
+            }
+            assert_eq!(earlier.decode(packet), decode_opus(&mut alone, 8_000, &payload), "{number}");
+        }
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use super::concealment::Concealment;
-use super::decoding::{Packet, SharedPackets};
+use super::decoding::{Listener, Packet, SharedPackets};
 use super::frame_length;
 
 /// The most packets that may wait. A caller gains nothing from sound that is a second old.
@@ -29,8 +29,7 @@ pub(crate) struct Mixer<K> {
 
 struct Stream {
     packets: BTreeMap<u64, Arc<Packet>>,
-    /// The last packet that was played.
-    played: Option<Arc<Packet>>,
+    listener: Listener,
     /// Opus's own would change the decoder, which other callers need.
     concealment: Concealment,
     samples: VecDeque<f32>,
@@ -69,8 +68,8 @@ impl<K: Ord> Mixer<K> {
         } else if stream.packets.is_empty() && stream.missed > 0 && sequence == stream.next {
             stream.note_late();
         }
-        let previous = stream.packets.values().next_back().or(stream.played.as_ref());
-        stream.packets.insert(sequence, self.shared.share(self.rate, payload, previous.map(Arc::as_ref)));
+        let previous = stream.packets.values().next_back().map(Arc::as_ref).or_else(|| stream.listener.played());
+        stream.packets.insert(sequence, self.shared.share(self.rate, payload, previous));
         if stream.packets.len() > MAX_PACKETS {
             stream.packets = stream.packets.split_off(&sequence.saturating_sub(stream.reserve.into()));
             stream.next = stream.packets.keys().next().copied().unwrap_or(sequence);
@@ -92,7 +91,7 @@ impl Stream {
     fn new(rate: usize, next: u64) -> Self {
         Self {
             packets: BTreeMap::new(),
-            played: None,
+            listener: Listener::default(),
             concealment: Concealment::new(rate),
             samples: VecDeque::new(),
             next,
@@ -105,9 +104,8 @@ impl Stream {
     }
 
     fn decode(&mut self, sequence: u64, packet: Arc<Packet>) -> Vec<f32> {
-        let samples = packet.samples(self.played.as_deref()).to_vec();
-        (self.played, self.next) = (Some(packet), sequence + 1);
-        samples
+        self.next = sequence + 1;
+        self.listener.decode(packet)
     }
 
     fn note_late(&mut self) {
