@@ -435,6 +435,21 @@ async fn a_policy_opens_no_meeting_that_was_created_without_guests() {
     }
 }
 
+#[tokio::test]
+async fn a_lock_on_guests_stops_an_early_caller_of_an_applications_meeting() {
+    let server = LiveServer::with(world()).await;
+    let world = &server.world;
+    let key = as_admin(world, "POST", "keys", json!({"name": "Courses", "application": "courses"})).await;
+    let (key, body) = (text(&key["key"]), json!({"meeting_name": "Lesson", "telephone_enabled": true}));
+    let created = succeed(world, "POST", "meeting", Some(&key), body).await;
+    let mut caller = Caller::dial(&server.callers, &text(&created["telephone"]["code"])).await.unwrap();
+    assert_eq!(caller.outcome().await, "start");
+    let policy = json!({"meeting_defaults": {"guests_allowed": false}, "locked": ["guests_allowed"]});
+    as_admin(world, "PUT", "policy", policy).await;
+    succeed(world, "POST", &format!("meeting/{}/start", text(&created["id"])), Some(&key), json!({})).await;
+    assert_eq!(caller.outcome().await, "host");
+}
+
 /// Raft refuses a command that needs a newer version than the cluster's.
 #[tokio::test]
 async fn only_what_uses_the_telephone_needs_cluster_version_6() {

@@ -153,6 +153,10 @@ impl State {
         let is_governed = |one: &&Meeting| one.status != MeetingStatus::Ended && self.policy(&one.tenant).is_some();
         let Some(meeting) = self.meeting(id).filter(is_governed).cloned() else { return };
         self.conform_settings(&meeting);
+        // An application's meeting admits callers without `guests_allowed`, so no change of its settings stops them.
+        if meeting.telephone_enabled && !self.policy_admits_guests(&meeting.tenant, &meeting.creator) {
+            self.apply_admission_rules(id);
+        }
         self.conform_roles(&meeting);
         self.conform_stream(id);
         let forbidden = self.running_recordings_of(id).filter(|recording| {
