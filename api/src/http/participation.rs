@@ -136,20 +136,7 @@ impl ParticipantRequest {
         } else {
             let room = state.meeting(id).ok_or_else(Problem::meeting_not_found)?.room;
             let record = state.participant(id, rejoin.participant).ok_or(Rejection::ParticipantNotFound)?;
-            let grant = Grant {
-                meeting: id,
-                room,
-                participant: record.id,
-                role: record.role,
-                name: record.name.clone(),
-                audience: false,
-                guest: true,
-                inside: false,
-                owner: None,
-                occurrence: None,
-                password: None,
-                renewal: None,
-            };
+            let grant = Grant::of_guest(room, record);
             let Ok(address) = ClientAddress::from_request_parts(parts, app).await;
             let requester = requester_of_grant(app, id, &grant, address, parts).await?;
             (ParticipantToken::Room(Box::new(grant)), requester)

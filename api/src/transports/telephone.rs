@@ -179,21 +179,7 @@ impl Callers {
     }
 
     fn token(&self, state: &State, meeting: &Meeting, record: &Participant) -> Result<String, Refusal> {
-        let grant = Grant {
-            meeting: meeting.id,
-            room: meeting.room,
-            participant: record.id,
-            role: record.role,
-            name: record.name.clone(),
-            audience: false,
-            guest: true,
-            inside: false,
-            owner: None,
-            occurrence: None,
-            password: None,
-            renewal: None,
-        };
-        let now = self.app.services.clock.now();
+        let (grant, now) = (Grant::of_guest(meeting.room, record), self.app.services.clock.now());
         self.app.tokens.issue_room(&grant.joined(state, now, None), now).map_err(|_| Refusal::Unavailable)
     }
 }
