@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
-import { eventually, launch, newPage, until } from './lib/browser.mjs';
+import { eventually, launch, newPage, reload, until } from './lib/browser.mjs';
 import { smallCamera } from './lib/devices.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
@@ -118,6 +118,11 @@ for (const [name, launchBrowser] of Object.entries({ Chromium: launch, Firefox: 
     await click(host, 'people-list', ' [data-participant]:has([data-testid=caller-mark]) [data-testid=menu]');
     await click(host, 'action-stop-microphone');
     await byId(host, 'tile', '[aria-label^="•••• 1234"][aria-label*=muted]').waitFor();
+
+    await reload(host, 'the host');
+    await byId(host, 'tile', '[aria-label^="•••• 1234 (Telephone caller)"][aria-label*=muted]').waitFor();
+    await showPanel(host, 'host');
+    assert.equal(await codeIn(host, '[data-testid=panel-host]'), code);
 
     // Firefox reports the connections of a page that it leaves as errors.
     assert.deepEqual([...problems, ...(name === 'Chromium' ? host.faults : [])], []);
