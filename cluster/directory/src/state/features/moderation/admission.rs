@@ -34,6 +34,10 @@ impl State {
 
     /// Applies tightened rules by moving participants who have joined but not connected to the waiting room.
     pub(crate) fn apply_admission_rules(&mut self, meeting: MeetingId) {
+        self.apply_admission_rules_to(meeting, |_| true);
+    }
+
+    pub(crate) fn apply_admission_rules_to(&mut self, meeting: MeetingId, is_concerned: fn(&Participant) -> bool) {
         let Some(record) = self.meeting(meeting) else { return };
         let waits = |one: &&Participant| {
             let standing = self.standing_of(record, one);
@@ -43,7 +47,8 @@ impl State {
             let everyone = record.require_host_approval || record.locked;
             !standing.is_welcome() && (everyone || !record.invites(one.user.as_ref(), one.email.as_deref()))
         };
-        let joining = self.participants(meeting).filter(|one| one.status == ParticipantStatus::Joining);
+        let joining =
+            self.participants(meeting).filter(|one| one.status == ParticipantStatus::Joining && is_concerned(one));
         for participant in joining.filter(waits).cloned().collect::<Vec<_>>() {
             self.put_participant(Participant { status: ParticipantStatus::Waiting, ..participant });
         }

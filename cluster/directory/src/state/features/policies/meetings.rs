@@ -155,7 +155,7 @@ impl State {
         self.conform_settings(&meeting);
         // An application's meeting admits callers without `guests_allowed`, so no change of its settings stops them.
         if meeting.telephone_enabled && !self.policy_admits_guests(&meeting.tenant, &meeting.creator) {
-            self.apply_admission_rules(id);
+            self.apply_admission_rules_to(id, |one| one.device.is_telephone);
         }
         self.conform_roles(&meeting);
         self.conform_stream(id);
