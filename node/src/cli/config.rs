@@ -43,7 +43,9 @@ impl Configuration {
         let inheritance = is_readable.then(|| Inheritance::apply(&mut config, folder, check_config)).transpose()?;
         // A node that has not joined yet may lack the domain that its other TLS settings need.
         match telephone::settings::check_certificate(&config) {
-            Err(error) if !is_readable => print_warning(&error.to_string()),
+            Err(error) if !is_readable => print_warning(&format!(
+                "{error}; the node starts only if it gets a domain from --domain or its cluster"
+            )),
             checked => checked?,
         }
         if config.tls.is_on() {

@@ -95,6 +95,7 @@ impl Doctor {
         let mut config = Config::load(self.folder.config.as_deref(), crate::features::check_config)?;
         folder.clone_into(&mut config.data_dir);
         Inheritance::apply(&mut config, identity::folder(folder), crate::features::check_config)?;
+        crate::features::telephone::settings::check_certificate(&config)?;
         Ok(config)
     }
 }

@@ -1,6 +1,7 @@
 //! Checks dial-in: the registrations, the ports, and how the latest calls of each trunk have begun.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -38,25 +39,22 @@ impl Doctor {
                 && status.called_at.is_some_and(|at| at.elapsed() < PROOF_LASTS)
         };
         if !trunks.iter().any(|(_, status)| works(status)) {
-            let stranger = *self.telephone.stranger.lock();
             let blocked = self.blocked_telephone_ports(address, tls_port).await;
-            // The probes have connected as strangers.
-            *self.telephone.stranger.lock() = stranger;
             findings.extend((!blocked.is_empty()).then(|| {
                 let summary = format!("{} at {}: probes are blocked", blocked.join(", "), address.ip());
                 let fix = "open these ports for the trunks' addresses, or correct `telephone.advertise`";
                 Finding::warning(CHECK, summary, "callers, unless the firewall lets only the trunks through", fix)
             }));
-            // Strangers are most likely scanners once a trunk has called, and while another node gets all calls.
-            let is_new = trunks.iter().all(|(_, status)| status.called_at.is_none())
-                && trunks.iter().any(|(_, status)| status.registration != Some(RegistrationStatus::Elsewhere));
-            findings.extend(stranger.map(|ip| {
-                let summary =
-                    format!("a call or connection from {ip} was ignored, because that address belongs to no trunk");
-                let fix = "if that is your provider or PBX, add it to the trunk's `addresses`";
-                if is_new { Finding::warning(CHECK, summary, "its callers", fix) } else { Finding::ok(CHECK, summary) }
-            }));
         }
+        // Strangers are most likely scanners once a trunk has called, and while another node gets all calls.
+        let is_new = trunks.iter().all(|(_, status)| status.called_at.is_none())
+            && trunks.iter().any(|(_, status)| status.registration != Some(RegistrationStatus::Elsewhere));
+        findings.extend(self.telephone.stranger.lock().map(|ip| {
+            let summary =
+                format!("a call or connection from {ip} was ignored, because that address belongs to no trunk");
+            let fix = "if that is your provider or PBX, add it to the trunk's `addresses`";
+            if is_new { Finding::warning(CHECK, summary, "its callers", fix) } else { Finding::ok(CHECK, summary) }
+        }));
         if findings.is_empty() { vec![Finding::ok(CHECK, "calls can reach this node")] } else { findings }
     }
 
@@ -64,7 +62,7 @@ impl Doctor {
         let config = &self.config.telephone;
         let rtp = settings::media_ports(config).ok().and_then(|range| RtpPorts::new(config.listen.ip(), range).open());
         let rtp = rtp.and_then(|(socket, port)| Some((UdpSocket::from_std(socket).ok()?, port)));
-        let expected = self.reachability.expect_probe();
+        let (expected, _probing) = (self.reachability.expect_probe(), Arc::clone(&self.telephone.probing));
         let targets = [
             (Some(sip.port()), false),
             (Some(sip.port()), true),

@@ -43,7 +43,7 @@ pub(super) async fn look_up(trunks: Trunks, status: Arc<Status>) -> (Vec<Vec<IpA
 pub(super) struct Servers(BTreeMap<(usize, IpAddr), Instant>);
 
 impl Servers {
-    /// The trunks after a lookup. One whose lookup has found nothing keeps its addresses.
+    /// The trunks after a lookup. One whose lookup has found nothing keeps its addresses until they expire.
     pub(super) fn update(&mut self, trunks: &Trunks, found: Vec<Vec<IpAddr>>) -> Trunks {
         let now = Instant::now();
         self.0.retain(|_, at| now < *at + KEPT);
@@ -51,7 +51,8 @@ impl Servers {
             self.0.extend(found.iter().map(|ip| ((index, *ip), now)));
             // Name servers rotate their answers, and the registration must not follow that.
             found.sort_unstable();
-            let server_addresses = if found.is_empty() { trunk.server_addresses.clone() } else { found };
+            let mut server_addresses = if found.is_empty() { trunk.server_addresses.clone() } else { found };
+            server_addresses.retain(|ip| self.0.contains_key(&(index, *ip)));
             let known = self.0.keys().filter(|(of, _)| *of == index).map(|(_, ip)| *ip);
             let earlier_addresses = known.filter(|ip| !server_addresses.contains(ip)).collect();
             Arc::new(Trunk { server_addresses, earlier_addresses, ..Trunk::clone(trunk) })

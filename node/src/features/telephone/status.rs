@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::OnceLock;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 
 use metrics::{counter, gauge};
 use parking_lot::Mutex;
@@ -43,12 +43,20 @@ pub(crate) struct Status {
     pub(crate) accepted: [AtomicU64; 2],
     /// The last address outside the trunks that has sent an INVITE or has connected.
     pub(crate) stranger: Mutex<Option<IpAddr>>,
+    /// `doctor` holds a clone while its probes connect, so that they are not taken for strangers.
+    pub(crate) probing: Arc<()>,
     trunks: Mutex<BTreeMap<String, TrunkStatus>>,
 }
 
 impl Status {
     pub(crate) fn of(&self, trunk: &str) -> TrunkStatus {
         self.trunks.lock().get(trunk).cloned().unwrap_or_default()
+    }
+
+    pub(super) fn note_foreign_connection(&self, ip: IpAddr) {
+        if Arc::strong_count(&self.probing) == 1 {
+            *self.stranger.lock() = Some(ip);
+        }
     }
 
     pub(super) fn note_call(&self, trunk: &str, outcome: Outcome) {

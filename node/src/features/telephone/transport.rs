@@ -184,7 +184,7 @@ impl Transports {
         let is_foreign = !trunks.iter().any(|trunk| trunk.has(flow.peer.ip()));
         if is_foreign {
             self.foreign.increment(1);
-            *self.status.stranger.lock() = Some(flow.peer.ip());
+            self.status.note_foreign_connection(flow.peer.ip());
         }
         self.status.accepted[usize::from(is_secure)].fetch_add(1, Ordering::Relaxed);
         if !is_foreign && self.connections.len() < MAX_CONNECTIONS {
