@@ -84,8 +84,11 @@ async function followZoom(site) {
     await seesPart(page, 'a reload keeps the view', further);
   }
   await turn(host, 'PageDown');
-  await showsSlide(student, 2);
-  await seesPart(student, 'the next page begins at its top', [0, 0, 1, further[3] - further[1]]);
+  // The student can have the page before the host, whose view goes to the top only when it appears.
+  for (const page of [student, host]) {
+    await showsSlide(page, 2);
+    await seesPart(page, 'the next page begins at its top', [0, 0, 1, further[3] - further[1]]);
+  }
   return student;
 }
 
