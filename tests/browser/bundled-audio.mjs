@@ -48,7 +48,7 @@ async function listen(page) {
   const after = await until(`${page.name} gets more audio`, async () => [await read()].find((of) => of('packetsReceived') >= before('packetsReceived') + 100));
   const growth = (field) => after(field) - before(field);
   return {
-    packetMs: growth('timestamp') / growth('packetsReceived'),
+    packetMs: growth('timestamp') / (growth('packetsReceived') + growth('packetsLost')),
     isAudible: growth('totalAudioEnergy') > 0.001,
     concealedMs: growth('concealedSamples') / SAMPLES_PER_MS,
     bufferMs: (1000 * growth('jitterBufferDelay')) / growth('jitterBufferEmittedCount'),
@@ -78,7 +78,8 @@ test('a student who loses packets gets single frames', TIMEOUT, async (t) => {
   t.after(() => Promise.all([removeLoss(), student.context().close()]));
   await hearsPacketsOf(student, 40);
   const port = await student.evaluate(async () => [...(await window.meeting.pc.getStats()).values()].find(({ type, protocol }) => type === 'remote-candidate' && protocol === 'udp').port);
-  await losePackets(port, 0.05);
+  // Without a network delay, a retransmission comes so soon that no loss is reported. Enough of them must be lost too.
+  await losePackets(port, 0.2);
   await hearsPacketsOf(student, 20);
 });
 
