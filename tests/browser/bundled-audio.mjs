@@ -11,7 +11,6 @@ import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface } from './lib/network.mjs';
 import { sum } from './lib/numbers.mjs';
 import { post } from './lib/rest.mjs';
-import { losePackets, removeLoss } from './lib/shape.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { assertIfIdle } from './lib/times.mjs';
 
@@ -48,7 +47,7 @@ async function listen(page) {
   const after = await until(`${page.name} gets more audio`, async () => [await read()].find((of) => of('packetsReceived') >= before('packetsReceived') + 100));
   const growth = (field) => after(field) - before(field);
   return {
-    packetMs: growth('timestamp') / (growth('packetsReceived') + growth('packetsLost')),
+    packetMs: growth('timestamp') / growth('packetsReceived'),
     isAudible: growth('totalAudioEnergy') > 0.001,
     concealedMs: growth('concealedSamples') / SAMPLES_PER_MS,
     bufferMs: (1000 * growth('jitterBufferDelay')) / growth('jitterBufferEmittedCount'),
@@ -73,13 +72,23 @@ for (const name of ['Chromium', 'Firefox']) {
   });
 }
 
+/**
+ * Drops every 20th RTP packet from a port until the test ends. It goes by sequence number, so that retransmissions are lost
+ * too: without a network delay, they would come so soon that the client reports no loss.
+ */
+function loseEvery20th(t, port) {
+  const lowBytes = Array.from({ length: 13 }, (_, index) => 20 * index);
+  const rule = `udp sport ${port} @th,64,2 2 @th,88,8 { ${lowBytes.join(', ')} } drop`;
+  execFileSync('nft', [`add table inet loss; add chain inet loss input { type filter hook input priority 0; }; add rule inet loss input ${rule}`]);
+  t.after(() => execFileSync('nft', ['delete table inet loss']));
+}
+
 test('a student who loses packets gets single frames', TIMEOUT, async (t) => {
   const student = await joinWithLibrary(shared.browser, (await startLecture(t, false)).link, 'Student');
-  t.after(() => Promise.all([removeLoss(), student.context().close()]));
+  t.after(() => student.context().close());
   await hearsPacketsOf(student, 40);
   const port = await student.evaluate(async () => [...(await window.meeting.pc.getStats()).values()].find(({ type, protocol }) => type === 'remote-candidate' && protocol === 'udp').port);
-  // Without a network delay, a retransmission comes so soon that no loss is reported. Enough of them must be lost too.
-  await losePackets(port, 0.2);
+  loseEvery20th(t, port);
   await hearsPacketsOf(student, 20);
 });
 
