@@ -54,7 +54,7 @@ import { withRetries } from './rest/retry';
 import type { MeetingData, Untyped } from './rest/routes';
 import type { UploadOptions } from './rest/upload';
 
-const VERSION = '0.6.0';
+const VERSION = '0.7.0';
 
 export class Meeting extends Emitter<MeetingEvents> {
   readonly id: string;

@@ -13,10 +13,10 @@
 ///
 /// This is also the newest *cluster version* that this program supports. Records that need a newer version than the
 /// cluster's are not written until every member supports that version.
-pub const FORMAT: u8 = 6;
+pub const FORMAT: u8 = 7;
 
 /// The newest released [`FORMAT`]. The encoding of released versions never changes; unreleased versions may change.
-pub const RELEASED_FORMAT: u8 = 5;
+pub const RELEASED_FORMAT: u8 = 6;
 
 /// The layout version of a store that contains only format 1 data. Each newer format increments the stored version by
 /// one, so that older programs detect that the store is too new.

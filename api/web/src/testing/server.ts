@@ -69,7 +69,7 @@ export function signedIn(changes: Partial<CurrentUser> = {}): Session {
     timezone: null,
     has_password: true,
     sends_mail: true,
-    cluster_version: 6,
+    cluster_version: 7,
     ...changes,
   };
   server.respond('GET /api/me', me);
