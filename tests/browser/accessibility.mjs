@@ -8,7 +8,7 @@ import { endMeeting, eventually, join, newPage, signedIn, visit } from './lib/br
 import { crowd } from './lib/crowd.mjs';
 import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { ask as askHosts, chooseFromMore, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, vote } from './lib/panels.mjs';
+import { ask as askHosts, chooseFromMore, CHORDS, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, vote } from './lib/panels.mjs';
 import { scaleFor } from './lib/pictures.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -102,7 +102,7 @@ test('axe-core finds no violation in the views of a meeting', async (t) => {
   await bob.getByTestId('call').waitFor();
   await lookAtPanels(ada, bob, look);
 
-  await pressShortcut(ada, 's');
+  await pressShortcut(ada, CHORDS.screen);
   await bob.locator('[data-testid=tile][data-source=screen]').waitFor();
   await look(ada, 'sharing');
   await look(bob, 'shared-screen');
@@ -156,7 +156,7 @@ test('a whole meeting works by keyboard, at 200 % zoom', async () => {
   await bob.keyboard.press('Enter');
   await hasFocus(bob, '[data-testid=call] *');
 
-  await press(bob, 'c');
+  await press(bob, CHORDS.chat);
   await hasFocus(bob, '[data-testid=chat-field]');
   await bob.keyboard.type('Hello');
   await press(bob, 'Enter', 'Control+d');

@@ -36,7 +36,7 @@ async function keyboard(ada) {
     await ada.keyboard.press(key);
     await hasFocus(ada, region);
   }
-  await ada.locator('[data-testid=tooltip][data-label="Mute microphone (M)"]').waitFor();
+  await ada.locator('[data-testid=tooltip][data-label="Mute microphone (Ctrl + D)"]').waitFor();
 
   // A dialog opens on its primary action, lets the chords through, and returns the focus.
   await ada.getByTestId('more').press('Enter');

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { decoded, eventually, hasShown, inbound, join, leave, moves, receivesMedia, signedIn, until, visit } from './lib/browser.mjs';
 import { crowd } from './lib/crowd.mjs';
 import { drawnScreen } from './lib/devices.mjs';
-import { address, chatField, choose, closePanel, hasFocus, isInCall, knock, namesIn, openActions, openPanel, pressShortcut, say, vote } from './lib/panels.mjs';
+import { address, chatField, choose, CHORDS, closePanel, hasFocus, isInCall, knock, namesIn, openActions, openPanel, pressShortcut, say, vote } from './lib/panels.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { chooseLayout, showsLarge, showsOnly } from './lib/tiles.mjs';
@@ -155,9 +155,9 @@ async function phoneControls({ ada, cleo }) {
 
 async function handsPollAndChat({ ada, bob, cleo, fay, asHost }) {
   await join(fay, 'Fay');
-  await pressShortcut(cleo, 'h');
+  await pressShortcut(cleo, CHORDS.hand);
   await showHands([bob, fay, cleo], 'Cleo');
-  await pressShortcut(bob, 'h');
+  await pressShortcut(bob, CHORDS.hand);
   await showHands([bob, fay, cleo], 'Cleo,Bob');
   await closePanel(cleo);
 
@@ -209,7 +209,7 @@ async function layoutContinues({ ada, cleo }) {
   await closePanel(cleo);
   await showsLarge(cleo, 'Cleo', ['green']);
   await receivesOnlyVisible(cleo);
-  await pressShortcut(ada, 's');
+  await pressShortcut(ada, CHORDS.screen);
   await ada.getByTestId('sharing').waitFor();
   await showsOnly(cleo, 'Cleo', ["Ada's screen", 'green', 'You']);
   await receivesOnlyVisible(cleo);
@@ -248,7 +248,7 @@ async function votesCountOnce({ ada, bob, cleo }) {
 
 async function handsAndWaitingRoomRemain({ ada, bob, dan, fay }) {
   await showHands([ada, bob, fay], 'Cleo,Bob');
-  await pressShortcut(bob, 'h');
+  await pressShortcut(bob, CHORDS.hand);
   await showHands([ada, bob, fay], 'Cleo');
   await shows(ada, 'waiting-room', 'Dan');
   await shows(dan, 'waiting-message', 'Two more minutes');

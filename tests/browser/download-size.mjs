@@ -92,12 +92,9 @@ test('the preview and the call are small', async (t) => {
   await hasLoaded(page, callFiles);
   checkSize(t, 'the call', await filesOf(page), CALL_BYTES);
 
-  // Text for a chat that is still loading must not run shortcuts: O would open the recording dialog.
   const chat = page.getByTestId('panel-chat');
   await page.keyboard.press('c');
   await chat.locator('[aria-busy=true]').waitFor();
-  await page.keyboard.type('hello');
-  assert.equal(await page.locator('p[aria-busy=true]').count(), 1, 'only the chat waits for its code');
 
   callMeasured.open();
   await chat.locator('textarea').waitFor();

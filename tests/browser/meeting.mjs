@@ -9,7 +9,7 @@ import { test } from 'node:test';
 import { endMeeting, eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen, smallCamera } from './lib/devices.mjs';
 import {
-  act, address, ask, cardAction, chatField, choose, closePanel, isInCall, knock, namesIn, openActions, openPanel, personRow, pollIn, pressShortcut, questionIn, say, showsMessages, startPoll, vote,
+  act, address, ask, cardAction, chatField, choose, CHORDS, closePanel, isInCall, knock, namesIn, openActions, openPanel, personRow, pollIn, pressShortcut, questionIn, say, showsMessages, startPoll, vote,
 } from './lib/panels.mjs';
 import { picture, scaleFor } from './lib/pictures.mjs';
 import { post } from './lib/rest.mjs';
@@ -167,7 +167,7 @@ async function hostControls({ ada, bob, cleo }) {
 
 async function hands({ ada, bob, cleo, dan, eve }) {
   const hosts = { desktop: ada, phone: bob };
-  await pressShortcut(dan, 'h');
+  await pressShortcut(dan, CHORDS.hand);
   await ada.getByTestId('hands').getByText('Daniel').waitFor();
   await cleo.getByTestId('hand').click();
   await ada.getByTestId('hands').getByText('Cleo').waitFor();
@@ -269,7 +269,7 @@ async function layouts({ ada, bob, cleo, dan, eve }) {
   await chooseLayout(ada, 'speaker');
   await showsLarge(ada, 'Ada', ['Cleo']);
   await picture('speaker', { desktop: ada });
-  await pressShortcut(cleo, 's');
+  await pressShortcut(cleo, CHORDS.screen);
   await cleo.getByTestId('sharing').waitFor();
   await chooseLayout(ada, 'side');
   await showsOnly(ada, 'Ada', ["Cleo's screen", 'Cleo', 'You']);

@@ -294,6 +294,7 @@ test('people write, lock, show and download notes by keyboard', { timeout: 300_0
   await shows(bob, html);
   await meeting.request('PATCH', '/breakout-rooms', { open: false });
   await shows(ada, html);
+  await hasFocus(ada, EDITOR);
 
   await endMeeting(ada);
   await ada.goto(`${meeting.urlOn(1)}/recap?tab=notes`);

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { endMeeting, eventually, hasShown, join, leave, signedIn, until, visit } from './lib/browser.mjs';
 import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { chooseFromMore, closePanel, isInCall, openPanel, pressShortcut, say } from './lib/panels.mjs';
+import { chooseFromMore, CHORDS, closePanel, isInCall, openPanel, pressShortcut, say } from './lib/panels.mjs';
 import { picture, scaleFor } from './lib/pictures.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -68,7 +68,7 @@ const isUncovered = (page, selector) =>
   }, selector);
 
 async function sharedScreen({ ada, bob, asHost }, pages) {
-  await pressShortcut(ada, 's');
+  await pressShortcut(ada, CHORDS.screen);
   await Promise.all([ada, bob].map((page) => screenOf(page).waitFor()));
   await bob.getByTestId('notices').locator('.banner').waitFor({ state: 'detached' });
   const before = await screenOf(bob).boundingBox();

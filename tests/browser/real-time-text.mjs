@@ -6,7 +6,7 @@ import { eventually, moves, reload, signedIn, until, visit } from './lib/browser
 import { launchFirefox } from './lib/firefox.mjs';
 import { inspect } from './lib/inspect.mjs';
 import { addInterface } from './lib/network.mjs';
-import { chooseFromMore, hasFocus, pressShortcut } from './lib/panels.mjs';
+import { chooseFromMore, CHORDS, hasFocus, pressShortcut } from './lib/panels.mjs';
 import { scaleFor, screenshot } from './lib/pictures.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -42,7 +42,7 @@ async function meet({ settings = {}, fragment = '', prepare } = {}) {
 }
 
 async function openField(page) {
-  await pressShortcut(page, 'y');
+  await pressShortcut(page, CHORDS.realTimeText);
   await hasFocus(page, FIELD);
 }
 

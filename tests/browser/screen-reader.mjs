@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 
 import { join, signedIn, visit } from './lib/browser.mjs';
 import { startOrca } from './lib/orca.mjs';
-import { hasFocus, pressShortcut } from './lib/panels.mjs';
+import { CHORDS, hasFocus, pressShortcut } from './lib/panels.mjs';
 import { dropFile, pdfFile } from './lib/pdf.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -110,7 +110,7 @@ async function passWhiteboard({ bo, request }) {
 
 async function readAndType({ ada }) {
   const from = orca.spoken.length;
-  await pressShortcut(ada, 'y');
+  await pressShortcut(ada, CHORDS.realTimeText);
   await hasFocus(ada, '[data-testid=real-time-field]');
   for (const line of ['Any questions?', 'Then we go on.']) {
     await ada.keyboard.type(line, { delay: 100 });

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { eventually, join, receivesVideos, reload, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { isInCall, pressShortcut } from './lib/panels.mjs';
+import { CHORDS, isInCall, pressShortcut } from './lib/panels.mjs';
 import { scaleFor } from './lib/pictures.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -32,7 +32,7 @@ test('a second device joins without echo, takes the sound, and a third replaces 
   const openAsAda = () => visit(shared.browser, url, { prepare: (page) => Promise.all([signedIn(token)(page), drawnScreen(page)]), scale: scaleFor(1) });
   const laptop = await join(await openAsAda(), 'Ada');
   const bob = await join(await visit(shared.browser, url), 'Bob');
-  await pressShortcut(laptop, 's');
+  await pressShortcut(laptop, CHORDS.screen);
   const screen = await bob.locator('[data-testid=tile][data-source=screen]').elementHandle();
   const screenGoesOn = async () => {
     await receivesVideos(bob, 'Bob', 2);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 import { eventually, join, moves, visit } from './lib/browser.mjs';
 import { drawnScreen } from './lib/devices.mjs';
-import { choose, openPanel, pressShortcut } from './lib/panels.mjs';
+import { choose, CHORDS, openPanel, pressShortcut } from './lib/panels.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { areEqual, drag, draw, shows } from './lib/whiteboards.mjs';
 
@@ -16,7 +16,7 @@ test('people draw on a shared screen, in the same place for everyone', async () 
   const [{ url }] = shared.cluster.nodes;
   const ada = await join(await visit(shared.browser, url, { prepare: drawnScreen }), 'Ada');
   const bob = await join(await visit(shared.browser, url, { devices: false }), 'Bob');
-  await pressShortcut(ada, 's');
+  await pressShortcut(ada, CHORDS.screen);
   await openPanel(bob, 'people');
   await choose(bob, 'Ada', 'annotate');
   await shows(bob, 'Bob', 0);
@@ -25,7 +25,7 @@ test('people draw on a shared screen, in the same place for everyone', async () 
   const [[line]] = await ada.evaluate(() => Object.values(window.plenary.debug().whiteboards));
   // The picture is 1600 wide for everyone, and as high as the screen makes it.
   assert.ok(Math.abs(line.x - 800) < 20 && Math.abs(line.y - 450) < 20, JSON.stringify(line));
-  await pressShortcut(ada, 's');
+  await pressShortcut(ada, CHORDS.screen);
   await eventually('the drawing is gone', bob, () => Object.keys(window.plenary.debug().whiteboards).length === 0);
   await Promise.all([ada, bob].map((page) => page.context().close()));
 });

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 import { eventually, hasShown, join, signedIn, visit } from './lib/browser.mjs';
 import { drawnScreen } from './lib/devices.mjs';
-import { closePanel, openPanel, panelAction, pressShortcut, say } from './lib/panels.mjs';
+import { CHORDS, closePanel, openPanel, panelAction, pressShortcut, say } from './lib/panels.mjs';
 import { scaleFor, screenshot } from './lib/pictures.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -147,7 +147,7 @@ async function screen(people) {
   const isEnlarged = () => ada.locator('.reset-zoom-button').getByText('110%').waitFor();
   await ada.locator('.zoom-in-button').click();
   await isEnlarged();
-  await pressShortcut(cleo, 's');
+  await pressShortcut(cleo, CHORDS.screen);
   await cleo.getByTestId('sharing').waitFor();
   await bob.getByTestId('draw-on-screen').click();
   await bob.getByTestId('drawing-tools').waitFor();

@@ -3,10 +3,15 @@ import { eventually } from './browser.mjs';
 
 export const PANEL_KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't', host: 'k', breakouts: 'r' };
 
-/** Presses a shortcut. A field with the focus would take it as text. */
+export const CHORDS = Object.fromEntries(Object.entries({ hand: 1, chat: 2, realTimeText: 5, screen: 6, away: 7 }).map(([name, digit]) => [name, `Control+Shift+Digit${digit}`]));
+
+/** Presses a shortcut. A field with the focus would take a single key as text. */
 export async function pressShortcut(page, key) {
   await page.evaluate(() => document.activeElement?.blur());
-  await page.keyboard.press(key);
+  // Firefox's driver knows no chords.
+  const keys = key.split('+');
+  for (const one of keys) await page.keyboard.down(one);
+  for (const one of keys.toReversed()) await page.keyboard.up(one);
 }
 
 /** Waits until an element that matches a selector has the focus. */

@@ -4,7 +4,7 @@
 
   import { text } from '../text';
   import type { Call } from './call.svelte';
-  import { DIALOG_NOT_LOADED, DIALOGS, type DialogName } from './dialogs';
+  import { DIALOGS, type DialogName } from './dialogs';
 
   let { call }: { call: Call } = $props();
 
@@ -16,7 +16,7 @@
   async function load(dialog: DialogName): Promise<void> {
     if ((await DIALOGS[dialog].code.load()) || call.openDialog !== dialog) return;
     close();
-    call.notices.show({ key: DIALOG_NOT_LOADED, title: text.call.dialogNotLoaded, text: text.app.pageNotLoadedHint });
+    call.notices.show({ key: 'dialog', title: text.call.dialogNotLoaded, text: text.app.pageNotLoadedHint });
   }
 
   function cancel(event: KeyboardEvent): void {

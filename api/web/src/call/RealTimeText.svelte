@@ -23,4 +23,5 @@
   size={captions.size}
   isPaused={moderation.paused}
   bind:isOpen={call.isRealTimeTextOpen}
+  bind:wantsFocus={call.focusesRealTimeText}
 />

@@ -81,6 +81,8 @@ export class Call {
   openDialog = $state<DialogName | undefined>();
   /** The user has opened real-time text, which also appears when another person types. */
   isRealTimeTextOpen = $state(false);
+  /** The user has asked for its field, which never takes the focus otherwise. */
+  focusesRealTimeText = $state(false);
   /** The tab on which the settings dialog opens. */
   settingsTab = $state<SettingsTab>('audio');
   /** The menu that is open at the "More" button. */

@@ -7,9 +7,6 @@ import { callShortcuts } from './bar/call-shortcuts';
 import type { Call } from './call.svelte';
 import { OnDemand } from './on-demand.svelte';
 
-/** The key of the notice that is shown instead of a dialog whose code has failed to load. */
-export const DIALOG_NOT_LOADED = 'dialog';
-
 export interface CallDialog {
   code: OnDemand<{ default: Component<Record<string, unknown>> }>;
   /** The dialog's props, except `onclose`. */

@@ -16,7 +16,6 @@
   import CallDevices from '../call/CallDevices.svelte';
   import CallHeader from '../call/CallHeader.svelte';
   import CallModes from '../call/CallModes.svelte';
-  import { lacksCode } from '../call/late-code';
   import Notices from '../call/Notices.svelte';
   import OpenDialog from '../call/OpenDialog.svelte';
   import { KeyboardSpace } from '../call/panels/keyboard-space.svelte';
@@ -84,9 +83,9 @@
     !webinar.isAttendee && call.breakouts.everyone.size === 1 && roster.audience === 0 && call.tiles.length === 1,
   );
 
-  /** With half a message in the chat, the user probably means to go on. These keys would turn on a device. */
-  const continuesDraft = (key: string): boolean =>
-    call.openPanel === CHAT && chat.draft !== '' && /^[mvsb]$/iu.test(key);
+  /** Half a message in the open chat continues, wherever the user has clicked meanwhile. */
+  const draftField = (): HTMLElement | null =>
+    call.openPanel === CHAT && chat.draft !== '' ? document.querySelector('[data-main-field]') : null;
 
   function offerSlides(file: File): void {
     whiteboards.droppedSlides = file;
@@ -110,13 +109,9 @@
     if (isJoined && view?.isConnected === false) container?.append(view);
   });
 
-  onJoin(() =>
-    useShortcuts(
-      () => callShortcuts(call).flatMap((group) => group.shortcuts),
-      (key) => lacksCode(call) || continuesDraft(key),
-    ),
-  );
+  onJoin(() => useShortcuts(() => callShortcuts(call).flatMap((group) => group.shortcuts), draftField));
   onJoin(() => keyboard.follow());
+  onJoin(() => chat.keepAcrossReload());
   // Focus the stage, because the "Join" button that had focus is gone.
   onJoin(() => main?.focus({ preventScroll: true }));
   // Back, a swipe or a closed tab would end the call without a word.

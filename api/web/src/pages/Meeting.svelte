@@ -201,6 +201,7 @@
       onconfirm={() => void forgetMe()}
     />
   {/if}
+  {#if call.notes.Unsaved && call.notes.connection}<call.notes.Unsaved connection={call.notes.connection} />{/if}
 {/snippet}
 
 {#snippet askForSecret()}

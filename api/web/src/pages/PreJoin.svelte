@@ -25,6 +25,7 @@
   import { brand } from '../ui/brand/brand.svelte';
   import LegalLinks from '../ui/brand/LegalLinks.svelte';
   import Logo from '../ui/brand/Logo.svelte';
+  import { CHORDS } from '../ui/key-names';
   import Message from '../ui/Message.svelte';
   import { useShortcuts } from '../ui/shortcuts';
   import WaitingToJoin from './WaitingToJoin.svelte';
@@ -149,7 +150,7 @@
   onMount(() => {
     // The devices stay as they were in the call, in which a host may have turned them off.
     if (waitsAgain) return;
-    // If the name is known, focus "Join": the user only has to press Enter, and the shortcuts work.
+    // If the name is known, focus "Join": the user only has to press Enter.
     const field = name === '' ? nameField : passwordField;
     (field ?? joinButton)?.focus({ focusVisible: field !== undefined } as FocusOptions);
     const allowed = { ...(joinsMuted && { micOn: false }), ...(joinsWithoutCamera && { cameraOn: false }) };
@@ -235,16 +236,11 @@
     media.remember({ cameraOn });
     void media.setCamera(cameraOn);
   }
-  onMount(() =>
-    useShortcuts(() =>
-      isResuming || isOffStage
-        ? []
-        : [
-            { keys: ['M', 'Ctrl+D'], label: text.shortcuts.toggleMic, run: toggleMic },
-            { keys: ['V', 'Ctrl+E'], label: text.shortcuts.toggleCamera, run: toggleCamera },
-          ],
-    ),
-  );
+  const shortcuts = [
+    { keys: [CHORDS.microphone], label: text.shortcuts.toggleMic, run: toggleMic },
+    { keys: [CHORDS.camera], label: text.shortcuts.toggleCamera, run: toggleCamera },
+  ];
+  onMount(() => useShortcuts(() => (isResuming || isOffStage ? [] : shortcuts)));
 </script>
 
 <svelte:head>

@@ -54,7 +54,7 @@ it("asks a webinar's audience neither for devices nor for consent", async () => 
   await shows('recording-notice', 'This meeting is being recorded.');
   await shows('join', 'Join webinar');
   expect(['prejoin-agree', 'stream-choice'].flatMap((testid) => textsOf(testid))).toEqual([]);
-  await user.keyboard('mv');
+  await user.keyboard('{Control>}de{/Control}');
   await click('join');
   await server.received(JOIN);
   expect(getUserMedia).not.toHaveBeenCalled();

@@ -14,6 +14,10 @@ export async function clickRole(role: string, name: string | RegExp): Promise<vo
   await user.click(await screen.findByRole(role, { name }));
 }
 
+/** Presses Ctrl+Shift with this digit. */
+export const chord = (digit: number): Promise<void> =>
+  user.keyboard(`{Control>}{Shift>}[Digit${String(digit)}]{/Shift}{/Control}`);
+
 export async function press(testid: string, keys: string): Promise<void> {
   (await screen.findByTestId(testid)).focus();
   await user.keyboard(keys);

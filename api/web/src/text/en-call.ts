@@ -42,7 +42,7 @@ export const enCall = {
     /** Announced once the server has confirmed the change. */
     muted: "You're muted",
     unmuted: "You're unmuted",
-    howToUnmute: 'To be heard, click here, press M, or hold the space bar while you talk.',
+    howToUnmute: 'To be heard, click here, or hold the space bar while you talk.',
     /** The hint on phones. */
     tapToUnmute: 'Tap here to be heard.',
     pages: 'Pages',

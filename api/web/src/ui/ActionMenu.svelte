@@ -44,7 +44,7 @@
       <Icon name="more" size={20} />
     </button>
     {#if open}
-      <!-- Shortcuts are off, because "M" would mute the user rather than the selected participant. -->
+      <!-- Shortcuts are off, because they don't apply to the menu's subject. -->
       <Menu
         {label}
         items={(typeof actions === 'function' ? actions() : actions).map((action) => ({

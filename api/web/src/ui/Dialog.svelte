@@ -5,6 +5,7 @@
   import { text } from '../text';
   import IconButton from './IconButton.svelte';
   import { returnFocus } from './keep-focus';
+  import { followsLetter } from './stray-focus';
 
   interface Props {
     title: string;
@@ -32,7 +33,9 @@
     // Untracked, so that state read by focus listeners doesn't re-run this effect.
     untrack(() => {
       element.showModal();
-      FIRST.flatMap((selector) => [...element.querySelectorAll<HTMLElement>(selector)])
+      // The letter that has opened the dialog may be part of a word, and the next space must not press anything.
+      (followsLetter() ? ['h2'] : FIRST)
+        .flatMap((selector) => [...element.querySelectorAll<HTMLElement>(selector)])
         .find(({ offsetHeight }) => offsetHeight > 0)
         ?.focus();
     });

@@ -8,9 +8,9 @@
   import { isComposing } from './composing';
   import { logicalKey } from './direction';
   import Icon from './Icon.svelte';
+  import { ariaShortcut, hintFor } from './key-names';
   import { groupsOf, type MenuItem } from './menu-item';
   import { besideParent } from './menu-position';
-  import { ariaShortcut, singleKeys } from './single-keys.svelte';
 
   interface Props {
     label: string;
@@ -85,7 +85,7 @@
 
 {#snippet entry(item: MenuItem)}
   {@const checked = item.checked ?? item.isChecked}
-  {@const key = singleKeys.isOn ? item.shortcut : undefined}
+  {@const key = hintFor(item.shortcut)}
   <button
     type="button"
     class="flex-row inset-focus"
@@ -112,7 +112,7 @@
     {:else if item.hasMenu}
       <Icon name="next" size={18} />
     {:else if key}
-      <kbd class="quiet" aria-hidden="true" data-key={key}></kbd>
+      <kbd class="quiet" dir="ltr" aria-hidden="true" data-key={key}></kbd>
     {/if}
   </button>
 {/snippet}
@@ -236,6 +236,7 @@
     margin-inline-start: 0.75rem;
     font: inherit;
     font-size: 0.86rem;
+    white-space: nowrap;
   }
 
   /* Hide shortcut keys on touch screens. */

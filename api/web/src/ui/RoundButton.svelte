@@ -3,7 +3,7 @@
   import { text } from '../text';
   import Icon from './Icon.svelte';
   import type { IconName } from './icons';
-  import { ariaShortcut, singleKeys } from './single-keys.svelte';
+  import { ariaShortcut, hintFor } from './key-names';
   import Tooltip from './Tooltip.svelte';
 
   interface Props {
@@ -11,7 +11,6 @@
     /** Describes the button's action. */
     label: string;
     testid: string;
-    /** A single key. */
     shortcut?: string | undefined;
     tone?: 'plain' | 'flat' | 'accent' | 'danger' | 'glass';
     /** Whether the device that the button controls is off. */
@@ -43,7 +42,7 @@
   }: Props = $props();
 
   let button: HTMLButtonElement | undefined = $state();
-  const key = $derived(singleKeys.isOn ? shortcut : undefined);
+  const key = $derived(hintFor(shortcut));
   const tip = $derived(denied ?? (key === undefined ? label : text.controls.withShortcut(label, key)));
 </script>
 

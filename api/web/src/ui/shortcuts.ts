@@ -1,5 +1,9 @@
-// Keyboard shortcuts. Single keys are ignored while the user types or draws; Ctrl, ⌘ and F6 always work.
+// Keyboard shortcuts. Chords work everywhere, and single keys outside fields.
+//
+// Text that misses its field arrives here as single keys, and nothing can tell it from shortcuts. So a single key may
+// only change the user's own view. Whatever others see or hear needs a chord, or a key that is held.
 import { singleKeys } from './single-keys.svelte';
+import { ignoreStrayPresses, isCharacter, markNextFocus, takesPress } from './stray-focus';
 
 export interface Shortcut {
   /**
@@ -9,8 +13,9 @@ export interface Shortcut {
   keys: readonly string[];
   /** The description in the shortcuts dialog. */
   label: string;
-  run: () => void;
-  /** Called when the key is released. */
+  /** `key` is the one of `keys` that was pressed. */
+  run: (key: string) => void;
+  /** With this, the shortcut runs only once its key has been held for a moment, and this is called on its release. */
   release?: () => void;
 }
 
@@ -21,11 +26,16 @@ export interface ShortcutGroup {
 
 export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent);
 
+export const isSingleKey = (key: string): boolean => !/Ctrl|F6|Page/u.test(key);
+
+/** The usual delay before a key repeats, so nobody holds a key this long while typing. */
+const HOLD_MS = 500;
+
 /**
- * Listens until the returned function is called. `shortcuts` returns the current ones. Single keys are ignored while
- * `mayBeTyping`: the field that the user expects may not be there yet.
+ * Listens until the returned function is called. `shortcuts` returns the current ones. While `openField` returns a field,
+ * that field gets the characters that are typed outside any other.
  */
-export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping?: (key: string) => boolean): () => void {
+export function useShortcuts(shortcuts: () => readonly Shortcut[], openField?: () => HTMLElement | null): () => void {
   const stop = new AbortController();
   const on = <Type extends keyof WindowEventMap>(
     type: Type,
@@ -33,51 +43,51 @@ export function useShortcuts(shortcuts: () => readonly Shortcut[], mayBeTyping?:
     capture = false,
   ): void => addEventListener(type, listener, { signal: stop.signal, capture });
 
-  let held: Shortcut | undefined;
+  let held: { shortcut: Shortcut; timer: ReturnType<typeof setTimeout> } | undefined;
   const release = (): void => {
-    held?.release?.();
+    clearTimeout(held?.timer);
+    held?.shortcut.release?.();
     held = undefined;
   };
-  // Track how the focus was set. Keyboard users expect the space bar to press the focused button, whereas mouse users
-  // don't know that the last button they clicked still has focus.
-  let usesPointer = false;
-  let focusedByPointer = true;
-  on('pointerdown', () => (usesPointer = focusedByPointer = true), true);
-  on('keydown', () => (usesPointer = false), true);
-  on('focusin', () => (focusedByPointer = usesPointer));
-
-  const find = (event: KeyboardEvent): Shortcut | undefined =>
-    shortcuts().find(({ keys }) => keys.some((key) => isPressed(key, event)));
-  const run = (shortcut: Shortcut, event: KeyboardEvent): void => {
-    event.preventDefault();
-    if (event.repeat) return;
-    release();
-    if (shortcut.release !== undefined) held = shortcut;
-    shortcut.run();
+  /** Returns whether the key is a shortcut. */
+  const run = (event: KeyboardEvent): boolean => {
+    for (const shortcut of shortcuts()) {
+      const key = shortcut.keys.find((one) => isPressed(one, event));
+      if (key === undefined) continue;
+      event.preventDefault();
+      if (event.repeat) return true;
+      release();
+      if (shortcut.release === undefined) shortcut.run(key);
+      else held = { shortcut, timer: setTimeout(shortcut.run, HOLD_MS, key) };
+      return true;
+    }
+    return false;
+  };
+  const isFree = ({ key, target }: KeyboardEvent): boolean => !isBusy(target) && !(key === ' ' && takesPress(target));
+  const onCharacter = (event: KeyboardEvent): void => {
+    if (!event.repeat) release();
+    const field = isCharacter(event) && isFree(event) ? openField?.() : undefined;
+    if (!field) return;
+    field.focus();
+    event.stopImmediatePropagation();
   };
   const onChord = (event: KeyboardEvent): void => {
     // On a Mac, leave Ctrl+D and Ctrl+E to text fields, where they are editing commands.
     const isEditing = isMac() && !event.shiftKey && isBusy(event.target);
     const isChord = event.key === 'F6' || event.metaKey || (event.ctrlKey && !isEditing);
-    const shortcut = isChord ? find(event) : undefined;
-    if (shortcut === undefined) return;
     // Otherwise, Ctrl+D would also duplicate the whiteboard's selection.
-    event.stopPropagation();
-    run(shortcut, event);
+    if (isChord && run(event)) event.stopPropagation();
   };
+  // In this order: a space for the field must not be prevented, and F6 must be known before it moves the focus.
+  on('keydown', onCharacter, true);
+  ignoreStrayPresses(window, stop.signal);
   on('keydown', onChord, true);
   on('keydown', (event) => {
-    if (!singleKeys.isOn || event.defaultPrevented || isBusy(event.target) || mayBeTyping?.(event.key)) return;
-    const shortcut = find(event);
-    if (shortcut !== undefined && !(event.key === ' ' && !focusedByPointer && isButton(event.target)))
-      run(shortcut, event);
+    // A space on a button with a stray focus has been prevented, and is ours.
+    const isTaken = event.defaultPrevented && !(event.key === ' ' && event.target instanceof HTMLButtonElement);
+    if (singleKeys.isOn && !isTaken && isFree(event) && run(event)) void markNextFocus();
   });
-  on('keyup', (event) => {
-    if (held === undefined) return;
-    // Otherwise, Firefox would press the focused button.
-    event.preventDefault();
-    release();
-  });
+  on('keyup', release, true);
   on('blur', release);
   return () => {
     stop.abort();
@@ -106,19 +116,12 @@ export function isPressed(
   return (isLatin ? event.key.toUpperCase() : event.code.replace(/^Key/u, '')) === name;
 }
 
-/**
- * Whether the space bar activates the element. A panel's heading, which gets the focus when the panel opens, does not
- * count.
- */
-function isButton(target: EventTarget | null): boolean {
-  return target instanceof HTMLElement && target.matches('button, summary');
-}
-
-/** Whether the user is typing, drawing or in a dialog. */
+/** Whether the focus is in a field, a drawing or a dialog. */
 function isBusy(target: EventTarget | null): boolean {
   return (
     target instanceof HTMLElement &&
     (target.isContentEditable ||
-      target.matches('input:not([type=range]), textarea, select, dialog *, [data-drawable] *, .excalidraw *'))
+      target.closest('input:not([type=range]), textarea, select, dialog, [data-field]') !== null ||
+      target.matches('[data-drawable] *, .excalidraw *'))
   );
 }

@@ -28,6 +28,8 @@ export class LineSender {
   /** These keep requests in order while they are encrypted, and finished lines while they are retried. */
   #encrypting: Promise<unknown> = Promise.resolve();
   #finishing: Promise<unknown> = Promise.resolve();
+  /** The number of finished lines that wait for earlier ones. A draft must not overtake them. */
+  #waiting = 0;
   /** Counts the calls of `stop`. */
   #turn = 0;
 
@@ -43,7 +45,13 @@ export class LineSender {
   finish(line: Line): Promise<void> {
     const [update, turn] = [{ ...this.#updateOf(line), finished: true }, this.#turn];
     this.#draft = undefined;
-    const done = this.#finishing.then(() => this.#deliver(update, turn));
+    this.#waiting++;
+    const done = this.#finishing.then(() => {
+      const delivered = this.#deliver(update, turn);
+      this.#waiting--;
+      if (this.#pause === undefined) this.#flush();
+      return delivered;
+    });
     this.#finishing = done.catch(() => undefined);
     return done;
   }
@@ -69,7 +77,7 @@ export class LineSender {
 
   #flush(): void {
     this.#pause = undefined;
-    if (this.#draft === undefined || this.#draft === this.#shown) return;
+    if (this.#draft === undefined || this.#draft === this.#shown || this.#waiting > 0) return;
     this.#shown = this.#draft;
     this.#pause = setTimeout(() => this.#flush(), UPDATE_MS);
     this.#send(this.#draft).catch(() => undefined);
@@ -93,7 +101,7 @@ export class LineSender {
   #repeatLater(): void {
     this.#repetition ??= setTimeout(() => {
       this.#repetition = undefined;
-      const drafts = this.#draft === undefined ? [] : [this.#draft];
+      const drafts = this.#draft === undefined || this.#waiting > 0 ? [] : [this.#draft];
       for (const update of [...this.#finished.map((one) => one.update), ...drafts])
         this.#send(update).catch(() => undefined);
       this.#finished = this.#finished.filter((one) => --one.repeats > 0);

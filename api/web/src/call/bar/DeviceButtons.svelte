@@ -1,6 +1,7 @@
 <script lang="ts">
   // The microphone and camera buttons, each with an arrow that opens its devices.
   import { text } from '../../text';
+  import { CHORDS } from '../../ui/key-names';
   import RoundButton from '../../ui/RoundButton.svelte';
   import type { Call } from '../call.svelte';
   import DeviceMenu from '../devices/DeviceMenu.svelte';
@@ -25,7 +26,7 @@
     <RoundButton
       icon={micOn ? 'mic' : 'mic-off'}
       label={micOn ? text.controls.mute : text.controls.unmute}
-      shortcut="M"
+      shortcut={CHORDS.microphone}
       off={!micOn && (mic === 'muted' || mic === 'starting')}
       denied={micOn ? undefined : permissions.denial('unmute')}
       busy={mic === 'starting' || mic === 'changing'}
@@ -40,7 +41,7 @@
     <RoundButton
       icon={cameraOn ? 'camera' : 'camera-off'}
       label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
-      shortcut="V"
+      shortcut={CHORDS.camera}
       off={!cameraOn}
       denied={cameraOn ? undefined : permissions.denial('camera')}
       busy={devices.media.isPending('camera')}

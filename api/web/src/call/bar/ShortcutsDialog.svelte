@@ -5,7 +5,8 @@
   import { savePrefs } from '../../storage/prefs';
   import { text } from '../../text';
   import Dialog from '../../ui/Dialog.svelte';
-  import { isMac, type ShortcutGroup } from '../../ui/shortcuts';
+  import { nameOf, works } from '../../ui/key-names';
+  import type { ShortcutGroup } from '../../ui/shortcuts';
   import { singleKeys } from '../../ui/single-keys.svelte';
   import Switch from '../../ui/Switch.svelte';
 
@@ -13,7 +14,6 @@
   let { groups, hasSlides, onclose }: { groups: readonly ShortcutGroup[]; hasSlides: boolean; onclose: () => void } =
     $props();
 
-  const works = (key: string): boolean => singleKeys.isOn || /Ctrl|F6|Page/u.test(key);
   const slides = $derived({
     title: whiteboardsText.slides,
     shortcuts: [
@@ -52,7 +52,7 @@
               <dd class="flex-row">
                 {#each keys as key, index (key)}
                   {#if index > 0}<small class="quiet">{text.shortcuts.or}</small>{/if}<kbd dir="ltr">
-                    {text.shortcuts.key(key, isMac() && !key.includes('Shift+'))}
+                    {nameOf(key)}
                   </kbd>
                 {/each}
               </dd>

@@ -14,7 +14,7 @@ export function toggleScreen({ devices }: Call): void {
 }
 
 export function toggleRealTimeText(call: Call): void {
-  call.isRealTimeTextOpen = !call.isRealTimeTextOpen;
+  call.focusesRealTimeText = call.isRealTimeTextOpen = !call.isRealTimeTextOpen;
 }
 
 export function toggleMenu(call: Call, menu: Call['openMenu']): void {

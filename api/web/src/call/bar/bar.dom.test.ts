@@ -8,7 +8,7 @@ it('says why the camera of a meeting without video stays off', async () => {
   const { devices } = await joinAs('host');
   await setSettings({ disabled: ['video'] });
   await screen.findByRole('button', { name: 'Turn on camera: Video is turned off for this meeting.' });
-  await user.keyboard('v');
+  await user.keyboard('{Control>}e{/Control}');
   await shows('notices', 'Video is turned off for this meeting.');
   expect([devices.media.micOn, devices.media.cameraOn]).toEqual([true, false]);
 });

@@ -1,22 +1,15 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 
-import { Notices } from '../../ui/notices.svelte';
 import { useShortcuts } from '../../ui/shortcuts';
 import type { Call } from '../call.svelte';
-import { DIALOG_NOT_LOADED, DIALOGS } from '../dialogs';
-import { lacksCode } from '../late-code';
 import { OnDemand } from '../on-demand.svelte';
-import { otherPanels } from '../panels/panels';
 import { callShortcuts } from './call-shortcuts';
 
 let call: Call;
 let page: EventTarget;
 let stop: () => void;
-const toggleHand = vi.fn();
-const chooseMic = vi.fn();
 
 beforeEach(() => {
-  vi.clearAllMocks();
   vi.useFakeTimers();
   page = new EventTarget();
   // Node's `EventTarget` ignores `stopPropagation`, so run the capturing listeners in a separate event.
@@ -24,6 +17,7 @@ beforeEach(() => {
     page.addEventListener(capture === true ? `capture-${type}` : type, listener),
   );
   vi.stubGlobal('document', {});
+  vi.stubGlobal('window', page);
   vi.stubGlobal('HTMLElement', Date);
   vi.stubGlobal('navigator', { userAgent: '' });
   call = {
@@ -33,54 +27,25 @@ beforeEach(() => {
     notes: { current: {} },
     view: {},
     sound: {},
-    notices: new Notices(),
-    reactions: { toggleHand },
-    devices: { chooseMic, media: { isOn: () => false } },
+    chat: {},
+    reactions: {},
     togglePanel: (name: string) => (call.openPanel = name),
   } as unknown as Call;
-  stop = useShortcuts(
-    () => callShortcuts(call).flatMap((group) => group.shortcuts),
-    () => lacksCode(call),
-  );
+  stop = useShortcuts(() => callShortcuts(call).flatMap((group) => group.shortcuts));
 });
 afterEach(() => {
   stop();
-  otherPanels.module = DIALOGS.recording.code.module = undefined;
   vi.useRealTimers();
   vi.unstubAllGlobals();
 });
 
-function type(keys: string, ctrlKey = false): void {
+function type(keys: string): void {
   for (const key of keys) {
     const event = (name: string): Event =>
-      Object.assign(new Event(name, { cancelable: true }), { key, ctrlKey, metaKey: false });
+      Object.assign(new Event(name, { cancelable: true }), { key, ctrlKey: false, metaKey: false });
     if (page.dispatchEvent(event('capture-keydown'))) page.dispatchEvent(event('keydown'));
   }
 }
-
-it("ignores what is typed before the chat's code has loaded, except for chords", () => {
-  type('chom');
-  expect([call.openPanel, call.openDialog]).toEqual(['chat', undefined]);
-  expect(toggleHand).not.toHaveBeenCalled();
-  expect(chooseMic).not.toHaveBeenCalled();
-  type('d', true);
-  expect(chooseMic).toHaveBeenCalledOnce();
-  otherPanels.module = {} as typeof otherPanels.module;
-  type('h');
-  expect(toggleHand).toHaveBeenCalledOnce();
-});
-
-it('ignores single keys while a dialog is loading, and while its failure is shown', () => {
-  type('oh');
-  expect(call.openDialog).toBe('recording');
-  call.openDialog = undefined;
-  call.notices.show({ key: DIALOG_NOT_LOADED, title: '', text: '' });
-  type('h');
-  expect(toggleHand).not.toHaveBeenCalled();
-  call.notices.dismiss(DIALOG_NOT_LOADED);
-  type('ph');
-  expect(toggleHand).toHaveBeenCalledOnce();
-});
 
 it('keeps loaded code, and tries again after a failure', async () => {
   const code = new OnDemand(vi.fn().mockRejectedValueOnce(new Error('offline')).mockResolvedValue('module'));

@@ -1,15 +1,17 @@
 // The keyboard shortcuts of a call. The shortcuts dialog displays this same table.
 import { captionsText } from '../../features/captions/en';
+import { CHAT } from '../../features/chat/chat.svelte';
 import { toggleAway } from '../../features/participants/away';
 import { recordingText } from '../../features/recordings/en';
 import { whiteboardsText } from '../../features/whiteboards/en';
 import { text } from '../../text';
+import { CHORD_OF, CHORDS } from '../../ui/key-names';
 import type { Shortcut, ShortcutGroup } from '../../ui/shortcuts';
-import { keysFor } from '../../ui/single-keys.svelte';
 import type { Call } from '../call.svelte';
 import { availablePanels } from '../panels/panels';
 import { focusRegion } from '../regions';
-import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleRealTimeText, toggleScreen } from './actions';
+import { toggleCamera, toggleFullScreen, toggleMenu, toggleMic, toggleScreen } from './actions';
+import { reachPanel, reachRealTimeText } from './reach';
 
 const { shortcuts: labels } = text;
 
@@ -19,18 +21,18 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
     {
       title: labels.groups.devices,
       shortcuts: [
-        { keys: ['M', 'Ctrl+D'], label: labels.toggleMic, run: () => toggleMic(call) },
+        { keys: [CHORDS.microphone], label: labels.toggleMic, run: () => toggleMic(call) },
         pushToTalk(call),
-        { keys: ['V', 'Ctrl+E'], label: labels.toggleCamera, run: () => toggleCamera(call) },
+        { keys: [CHORDS.camera], label: labels.toggleCamera, run: () => toggleCamera(call) },
       ],
     },
     {
       title: labels.groups.meeting,
       shortcuts: [
-        { keys: ['S'], label: labels.toggleScreen, run: () => toggleScreen(call) },
-        { keys: keysFor('H'), label: labels.toggleHand, run: call.reactions.toggleHand },
-        { keys: keysFor('Y'), label: captionsText.realTime, run: () => toggleRealTimeText(call) },
-        { keys: ['B'], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
+        { keys: [CHORDS.screen], label: labels.toggleScreen, run: () => toggleScreen(call) },
+        { keys: [CHORDS.hand], label: labels.toggleHand, run: call.reactions.toggleHand },
+        { keys: [CHORDS.realTimeText], label: captionsText.realTime, run: () => reachRealTimeText(call) },
+        { keys: [CHORDS.away], label: labels.toggleAway, run: () => void toggleAway(call.meeting, call.devices) },
         { keys: ['D'], label: whiteboardsText.title, run: open('whiteboards') },
         { keys: ['O'], label: recordingText.title, run: open('recording') },
       ],
@@ -38,9 +40,9 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
     {
       title: labels.groups.panels,
       shortcuts: availablePanels(call).map(({ name, title, shortcut }) => ({
-        keys: keysFor(shortcut),
+        keys: [shortcut, CHORD_OF[shortcut] ?? []].flat(),
         label: title,
-        run: () => call.togglePanel(name),
+        run: (key) => (key === shortcut ? showPanel : reachPanel)(call, name),
       })),
     },
     {
@@ -55,6 +57,12 @@ export function callShortcuts(call: Call): ShortcutGroup[] {
       ],
     },
   ];
+}
+
+/** A single key doesn't lead into the chat's field, where the rest of a sentence would be sent with its Enter. */
+function showPanel(call: Call, name: string): void {
+  call.togglePanel(name);
+  call.chat.opensForReading = call.openPanel === CHAT;
 }
 
 function chooseLayout(call: Call): void {

@@ -3,6 +3,7 @@ import { captionsText } from '../../features/captions/en';
 import type { Ability } from '../../features/moderation/denials';
 import { handsText, reactionsText } from '../../features/reactions/en';
 import { text } from '../../text';
+import { CHORDS } from '../../ui/key-names';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
 import { availablePanels, type Panel } from '../panels/panels';
@@ -37,7 +38,7 @@ export function actionControls(call: Call): Control[] {
     name: 'screen',
     icon: 'screen',
     label: isSharing ? text.controls.stopSharing : text.controls.shareScreen,
-    shortcut: 'S',
+    shortcut: CHORDS.screen,
     isOn: isSharing,
     denied: isSharing ? undefined : permissions.denial('share_screen'),
     run: () => toggleScreen(call),
@@ -50,7 +51,7 @@ export function actionControls(call: Call): Control[] {
       name: 'hand',
       icon: 'hand',
       label: isRaised ? handsText.lower : handsText.raise,
-      shortcut: 'H',
+      shortcut: CHORDS.hand,
       isOn: isRaised,
       denied: isRaised ? undefined : permissions.denial('raise_hand'),
       run: reactions.toggleHand,

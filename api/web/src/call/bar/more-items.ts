@@ -13,6 +13,7 @@ import { mayAddSlides } from '../../features/whiteboards/decks';
 import { whiteboardsText } from '../../features/whiteboards/en';
 import { linkSession } from '../../rest/join-link';
 import { text } from '../../text';
+import { CHORDS } from '../../ui/key-names';
 import type { MenuItem } from '../../ui/menu-item';
 import type { Call } from '../call.svelte';
 import type { DialogName } from '../dialogs';
@@ -40,13 +41,13 @@ export function moreEntries(call: Call): MoreEntries {
   // prettier-ignore
   return {
     tools: offered([
-      { name: 'away', icon: 'clock', label: isAway(roster.self) ? awayText.back : awayText.leave, shortcut: 'B', run: () => toggleAway(call.meeting, devices) },
+      { name: 'away', icon: 'clock', label: isAway(roster.self) ? awayText.back : awayText.leave, shortcut: CHORDS.away, run: () => toggleAway(call.meeting, devices) },
       { name: 'invite', icon: 'link', label: text.invitation.title, when: !linkSession, run: open('invitation') },
       { name: 'recording', icon: 'record', label: recordingText.title, shortcut: 'O', when: hasRecording, run: open('recording') },
       { name: 'stream', icon: 'globe', label: streamsText.title, when: canStream || call.liveStream.current !== undefined, run: open('stream') },
       { name: 'whiteboards', icon: 'whiteboard', label: whiteboardsText.title, shortcut: 'D', when: hasWhiteboards, run: open('whiteboards') },
       { name: 'slides', icon: 'slides', label: whiteboardsText.slides, when: hasSlides, run: open('slides') },
-      { name: 'open-real-time-text', icon: 'keyboard', label: captionsText.realTime, shortcut: 'Y', isChecked: call.isRealTimeTextOpen, run: () => toggleRealTimeText(call) },
+      { name: 'open-real-time-text', icon: 'keyboard', label: captionsText.realTime, shortcut: CHORDS.realTimeText, isChecked: call.isRealTimeTextOpen, run: () => toggleRealTimeText(call) },
       ...panels.map((panel) => panelControl(call, panel)),
     ]),
     view: offered([

@@ -4,6 +4,7 @@
   import { backgroundsText } from '../../features/backgrounds/en';
   import { text } from '../../text';
   import Avatar from '../../ui/Avatar.svelte';
+  import { CHORDS } from '../../ui/key-names';
   import RoundButton from '../../ui/RoundButton.svelte';
   import DeviceMenu from './DeviceMenu.svelte';
   import type { SettingsTab } from './settings-tab';
@@ -45,7 +46,7 @@
       <RoundButton
         icon={micOn ? 'mic' : 'mic-off'}
         label={micOn ? text.controls.mute : text.controls.unmute}
-        shortcut="M"
+        shortcut={CHORDS.microphone}
         tone="glass"
         off={!micOn}
         busy={media.isPending('microphone')}
@@ -58,7 +59,7 @@
       <RoundButton
         icon={cameraOn ? 'camera' : 'camera-off'}
         label={cameraOn ? text.controls.cameraOff : text.controls.cameraOn}
-        shortcut="V"
+        shortcut={CHORDS.camera}
         tone="glass"
         off={!cameraOn}
         busy={media.isPending('camera')}

@@ -8,6 +8,7 @@
   import { text } from '../../text';
   import Icon from '../../ui/Icon.svelte';
   import type { IconName } from '../../ui/icons';
+  import { ignoreStrayPresses } from '../../ui/stray-focus';
   import type { Call } from '../call.svelte';
   import FloatingActivity from './FloatingActivity.svelte';
   import FloatingVideo from './FloatingVideo.svelte';
@@ -31,8 +32,11 @@
     const forward = (event: KeyboardEvent): void => {
       if (isClickerKey(event)) dispatchEvent(new KeyboardEvent('keydown', { key: event.key, cancelable: true }));
     };
-    floating?.addEventListener('keydown', forward);
-    return () => floating?.removeEventListener('keydown', forward);
+    if (!floating) return;
+    const stop = new AbortController();
+    floating.addEventListener('keydown', forward, { signal: stop.signal });
+    ignoreStrayPresses(floating, stop.signal);
+    return () => stop.abort();
   });
 </script>
 

@@ -52,7 +52,9 @@
   $effect(() => {
     void panel.name;
     untrack(() => {
-      if (!hasFocus() && document.activeElement instanceof HTMLElement) opener = document.activeElement;
+      const from = document.activeElement;
+      // Never a field that others read, which would get the rest of what the user is typing in the panel.
+      if (!hasFocus() && from instanceof HTMLElement) opener = from.closest('[data-live-field]') ? undefined : from;
       // Focus the heading for screen readers. A panel with a text field then moves the focus to that field.
       heading?.focus();
     });

@@ -1,6 +1,6 @@
 <script lang="ts">
   // The chat panel: messages, typing indicator and input field.
-  import { onMount, tick } from 'svelte';
+  import { onMount, tick, untrack } from 'svelte';
 
   import { Requests } from '../../rest/requests.svelte';
   import Icon from '../../ui/Icon.svelte';
@@ -48,6 +48,13 @@
   let firstUnread = $state<number | undefined>();
 
   const denial = $derived(permissions.denial('chat'));
+  /** A lock doesn't take the field away, so that it keeps the focus and the draft. */
+  let hasField = $state(untrack(() => denial === undefined || chat.draft !== ''));
+  $effect.pre(() => {
+    if (denial === undefined) hasField = true;
+  });
+  /** A field that appears later must not take the focus from another. */
+  const takesFocus = untrack(() => hasField && !chat.opensForReading);
   const entries = $derived(chat.messages.slice(-shown));
   const rows = $derived(rowsOf(entries, firstUnread));
   const hasOlder = $derived(chat.hasOlder || chat.messages.length > shown);
@@ -61,6 +68,7 @@
   });
 
   onMount(async () => {
+    chat.opensForReading = false;
     chat.dismissFailures();
     chat.dismissReceived();
     await tick();
@@ -175,13 +183,16 @@
     {isSaving ? chatText.savingChat : typing.length === 0 ? '' : chatText.typing(typing)}
   </p>
   {#if requests.error !== ''}<p class="error panel-error" role="alert">{requests.error}</p>{/if}
-  {#if denial === undefined}
-    <Composer {chat} {breakouts} {roster} {permissions} {attempt} />
-  {:else}
-    <p class="denied quiet" data-testid="chat-denied">
-      {denial}
-    </p>
-  {/if}
+  {#if denial !== undefined}<p class="denied quiet" role="status" data-testid="chat-denied">{denial}</p>{/if}
+  {#if hasField}<Composer
+      {chat}
+      {breakouts}
+      {roster}
+      {permissions}
+      {attempt}
+      {takesFocus}
+      isLocked={denial !== undefined}
+    />{/if}
   <Announcement {chat} />
 </div>
 

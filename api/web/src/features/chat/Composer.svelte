@@ -25,12 +25,17 @@
     roster,
     permissions,
     attempt,
+    takesFocus,
+    isLocked,
   }: {
     chat: ChatState;
     breakouts: BreakoutState;
     roster: Roster;
     permissions: Permissions;
     attempt: (request: Promise<void>) => void;
+    takesFocus: boolean;
+    /** The user may not write now. */
+    isLocked: boolean;
   } = $props();
 
   /** The maximum height of the field, in rows, in browsers that don't resize it to its text. */
@@ -68,7 +73,7 @@
 
   onMount(() => {
     // Don't focus the field on phones, where the keyboard would cover the messages.
-    if (matchMedia('(pointer: fine)').matches) void tick().then(() => field?.focus());
+    if (takesFocus && matchMedia('(pointer: fine)').matches) void tick().then(() => field?.focus());
   });
 
   // Ignore requests from before the component was mounted.
@@ -81,7 +86,7 @@
   });
 
   function submit(): void {
-    if (isTooLong) return;
+    if (isTooLong || isLocked) return;
     closedAt = -1;
     attempt(chat.submit());
     field?.focus();
@@ -104,7 +109,7 @@
 
   function onpaste(event: ClipboardEvent): void {
     const files = pastedFiles(event.clipboardData);
-    if (files.length === 0 || chat.editing) return;
+    if (files.length === 0 || chat.editing || isLocked) return;
     event.preventDefault();
     attach(files);
   }
@@ -215,6 +220,8 @@
       aria-controls={people.length > 0 ? 'mentions' : undefined}
       aria-activedescendant={people.length > 0 ? `mention-${String(current)}` : undefined}
       aria-invalid={isTooLong}
+      readonly={isLocked}
+      data-main-field
       data-testid="chat-field"
       bind:this={field}
       bind:value={chat.draft}
@@ -225,13 +232,21 @@
       {onpaste}></textarea>
     {#if !chat.editing}
       <input type="file" multiple hidden data-testid="choose-files" bind:this={chooser} onchange={onfiles} />
-      <IconButton icon="attach" label={filesText.attach} look="" testid="attach" onclick={chooseFiles} />
+      <IconButton
+        icon="attach"
+        label={filesText.attach}
+        look=""
+        testid="attach"
+        disabled={isLocked}
+        onclick={chooseFiles}
+      />
     {/if}
     <IconButton
       icon="smile"
       label={chatText.emojis}
       look=""
       aria-expanded={showsEmojis}
+      disabled={isLocked}
       testid="emoji"
       onclick={() => (showsEmojis = !showsEmojis)}
     />
@@ -239,7 +254,7 @@
       icon={chat.editing ? 'check' : 'send'}
       label={chat.editing ? chatText.save : chatText.send}
       look=""
-      disabled={(chat.draft.trim() === '' && !hasFiles) || isTooLong}
+      disabled={(chat.draft.trim() === '' && !hasFiles) || isTooLong || isLocked}
       testid="send"
       type="submit"
     />
@@ -297,7 +312,7 @@
     color: var(--accent);
   }
 
-  form > :global([type='submit']:disabled) {
+  form > :global(:disabled) {
     opacity: 0.45;
   }
 

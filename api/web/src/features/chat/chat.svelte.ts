@@ -1,6 +1,7 @@
 // The reactive state of the chat. It outlives the panel.
 import { Chat, type ChatEntry, type Meeting, type OutgoingMessage } from '@plenary/client';
 
+import { inTab } from '../../storage/store';
 import type { Notices } from '../../ui/notices.svelte';
 import { Attachments, MAX_FILES } from '../files/attachments.svelte';
 import type { DroppedFiles } from '../files/dropped-files';
@@ -26,6 +27,18 @@ const BROADCAST = 'call';
 
 /** The server's limit on the length of a message, in characters. */
 export const MAX_LENGTH = 4000;
+
+const SAVED_KEY = 'plenary.chat-draft';
+
+/** What survives a reload. */
+interface Saved {
+  participant: string | undefined;
+  draft: string;
+  to: string | undefined;
+  room: string;
+  mentions: Mention[];
+  hadFocus: boolean;
+}
 
 export class ChatState {
   messages = $state.raw<readonly ChatEntry[]>([]);
@@ -54,6 +67,8 @@ export class ChatState {
   attachmentProblem = $state('');
   /** Incremented to focus the input field. */
   focusRequests = $state(0);
+  /** The panel is about to open without giving its field the focus. */
+  opensForReading = false;
   /** The people whose names were completed in `draft`. */
   #mentions: Mention[] = [];
   /** The draft from before the edit began. */
@@ -110,6 +125,31 @@ export class ChatState {
   set draft(written: string) {
     this.#draft = written;
     if (written.trim() === '') this.#draftRoom = undefined;
+  }
+
+  /** Restores the draft and its recipient after a reload, and saves them for the next one. Call it after joining. */
+  keepAcrossReload(): () => void {
+    const saved = inTab.getJson(SAVED_KEY) as Saved | undefined;
+    inTab.set(SAVED_KEY, undefined);
+    if (saved !== undefined && saved.participant === this.meeting.participantId) {
+      [this.#draftRoom, this.to, this.#mentions] = [saved.room, saved.to, saved.mentions];
+      this.draft = saved.draft;
+      if (saved.hadFocus) this.panel.open();
+    }
+    const save = (): void => {
+      // An edit has the audience of its message, so it must not become a draft.
+      const isEditing = this.editing !== undefined;
+      inTab.setJson(SAVED_KEY, {
+        participant: this.meeting.participantId,
+        draft: isEditing ? this.#draftBefore : this.draft,
+        to: this.to,
+        room: this.#draftRoom ?? this.#room,
+        mentions: isEditing ? this.#mentionsBefore : this.#mentions,
+        hadFocus: !isEditing && document.activeElement?.matches('[data-main-field]') === true,
+      } satisfies Saved);
+    };
+    addEventListener('pagehide', save);
+    return () => removeEventListener('pagehide', save);
   }
 
   isOwn(entry: ChatEntry): boolean {

@@ -56,7 +56,7 @@ it('tells a muted attendee why they cannot unmute', async () => {
   await click('dismiss');
   await isGone('asked');
   expect(screen.getByTestId('mic').getAttribute('aria-disabled')).toBe('true');
-  await user.keyboard('m');
+  await user.keyboard('{Control>}d{/Control}');
   await shows('notices', 'Raise your hand to ask');
 });
 

@@ -11,7 +11,14 @@
   import { isHistory, type Tool, type ToolStates } from './editor/tools';
   import { NotesView } from './editor/view';
 
-  let { doc, isEditable, label }: { doc: Y.Doc; isEditable: boolean; label: string } = $props();
+  interface Props {
+    doc: Y.Doc;
+    isEditable: boolean;
+    label: string;
+    takesFocus?: boolean;
+  }
+
+  let { doc, isEditable, label, takesFocus = false }: Props = $props();
 
   const words = $derived(editorTexts.notesEditor);
   let view: NotesView | undefined = $state.raw();
@@ -36,6 +43,9 @@
   }
 
   $effect(() => view?.configure({ isEditable, label }));
+  $effect(() => {
+    if (takesFocus && isEditable) view?.focus();
+  });
 
   /** Screen readers don't say what a shortcut has done. */
   function onshortcut(tool: Tool): void {

@@ -3,9 +3,8 @@
   import { canModerate, mayEditNotes } from '@plenary/client';
   import { onMount, type Snippet, untrack } from 'svelte';
 
-  import { Copier } from '../../ui/copier.svelte';
   import IconButton from '../../ui/IconButton.svelte';
-  import { returnFocus } from '../../ui/keep-focus';
+  import { keepFocus, returnFocus } from '../../ui/keep-focus';
   import type { Notices } from '../../ui/notices.svelte';
   import { saveFile } from '../../ui/save-file';
   import { everyoneText } from '../moderation/en';
@@ -16,6 +15,7 @@
   import { notesPanelText as words } from './en-live';
   import type { NotesState } from './notes.svelte';
   import NotesEditor from './NotesEditor.svelte';
+  import UnsavedNotes from './UnsavedNotes.svelte';
 
   interface Props {
     notes: NotesState;
@@ -29,12 +29,16 @@
   let { notes, roster, permissions, notices, heading }: Props = $props();
 
   const connection = untrack(() => (notes.connection ??= new NotesConnection(notes.meeting, notices)));
-  onMount(() => connection.use());
-  const copier = new Copier(words.copy);
+  onMount(() => {
+    notes.Unsaved = UnsavedNotes;
+    return connection.use();
+  });
+  /** The editor had the focus when it was removed, so the next one gets it. */
+  let holdsFocus = $state(false);
 
   const { meeting, current } = $derived(notes);
   const { settings } = $derived(permissions);
-  const { doc, status, error, refused } = $derived(connection);
+  const { doc, status, error, unsaved } = $derived(connection);
   const isHost = $derived(canModerate(roster.self));
   const isEditable = $derived(mayEditNotes(settings, roster.self));
   /** What keeps attendees from editing. Hosts see it too. */
@@ -58,7 +62,7 @@
 <div class="bar flex-row">
   {@render heading?.()}
   <span class="panel-hint truncate flex-fill" data-testid="notes-status" data-status={status}>
-    {error === undefined && !(refused && status === 'saved') ? words.status[status] : ''}
+    {error === undefined && !(unsaved && status === 'saved') ? words.status[status] : ''}
   </span>
   {#if current && (isHost || permissions.denial('share_screen') === undefined)}
     {@const label = current.shown ? words.hide : words.show}
@@ -97,24 +101,7 @@
   {/if}
 </div>
 {#if status === 'offline' && isEditable}<p class="warn-colours">{words.offline}</p>{/if}
-{#if refused}
-  <div class="problem warn-colours" data-testid="notes-refused" {@attach returnFocus}>
-    <p><strong>{words.refused}</strong><br />{refused.reason}</p>
-    <div class="control-row">
-      <button
-        type="button"
-        class="button small"
-        data-testid="notes-copy"
-        onclick={() => void copier.copy(refused.text)}
-      >
-        {copier.isCopied ? words.copied : words.copy}
-      </button>
-      <button type="button" class="button plain small" data-testid="notes-dismiss" onclick={() => connection.dismiss()}>
-        {words.dismiss}
-      </button>
-    </div>
-  </div>
-{/if}
+<UnsavedNotes {connection} />
 {#if error !== undefined}
   <div class="problem" {@attach returnFocus}>
     <p role="alert" data-testid="notes-error">{error}</p>
@@ -122,11 +109,22 @@
       {words.tryAgain}
     </button>
   </div>
-{:else if doc}
-  <div class="editor flex-column">
-    {#key doc}<NotesEditor {doc} {isEditable} label={words.label} />{/key}
-  </div>
 {/if}
+<div
+  class="editor flex-column"
+  role="group"
+  aria-label={notesText.title}
+  tabindex="-1"
+  data-field
+  data-live-field
+  onfocus={() => (holdsFocus = true)}
+  onblur={() => (holdsFocus = false)}
+  {@attach keepFocus}
+>
+  {#if doc && error === undefined}
+    {#key doc}<NotesEditor {doc} {isEditable} label={words.label} takesFocus={holdsFocus} />{/key}
+  {/if}
+</div>
 
 <style>
   .bar {
@@ -157,5 +155,6 @@
   .editor {
     flex: 1;
     min-height: 0;
+    outline: none;
   }
 </style>

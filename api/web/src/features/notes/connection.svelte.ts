@@ -13,6 +13,17 @@ export function notesErrorMessage(error: unknown): string {
   return (words.errors as Partial<Record<string, string>>)[code] ?? callErrorMessage(error);
 }
 
+/** The text of the notes as the user had it, and why it differs from the stored one. */
+interface Copy {
+  reason: string;
+  text: string;
+}
+
+const joined = (older: Copy | undefined, { reason, text }: Copy): Copy => ({
+  reason,
+  text: older === undefined ? text : `${older.text}\n\n${text}`,
+});
+
 export class NotesConnection {
   /** Undefined while the notes are loading. */
   doc = $state.raw<Y.Doc | undefined>();
@@ -20,7 +31,9 @@ export class NotesConnection {
   /** Why the notes can't be opened. */
   error = $state<string | undefined>();
   /** The user's copies of the notes with edits that were refused, until the user dismisses them. */
-  refused = $state.raw<{ reason: string; text: string } | undefined>();
+  #refused = $state.raw<Copy | undefined>();
+  /** The user's copy with edits that were still unsaved when the call ended. Joining again may yet save them. */
+  #stranded = $state.raw<Copy | undefined>();
   #notes: OpenNotes<Y.Doc> | undefined;
   #isOpening = false;
   #wasOffline = false;
@@ -29,7 +42,14 @@ export class NotesConnection {
   constructor(
     private readonly meeting: Meeting,
     private readonly notices: Notices,
-  ) {}
+  ) {
+    // Later, when the open notes know which edits the node has taken.
+    meeting.on('phase', () => queueMicrotask(() => this.#update()));
+  }
+
+  get unsaved(): Copy | undefined {
+    return this.#stranded ? joined(this.#refused, this.#stranded) : this.#refused;
+  }
 
   /** Keeps the notes open until the returned function is called. */
   use(): () => void {
@@ -59,27 +79,32 @@ export class NotesConnection {
   }
 
   dismiss(): void {
-    this.refused = undefined;
+    this.#refused = undefined;
+    if (this.#stranded) this.#close();
     this.notices.dismiss(NOTES);
     this.#update();
   }
 
   #keep(reason: string, text: string): void {
-    this.refused = { reason, text: this.refused === undefined ? text : `${this.refused.text}\n\n${text}` };
+    this.#refused = joined(this.#refused, { reason, text });
     if (this.#views > 0) announce(`${words.refused}. ${reason}`);
     else this.notices.show({ key: NOTES, title: words.refused, text: reason, panel: NOTES, stays: true });
+  }
+
+  #close(): void {
+    this.#notes?.close();
+    this.#notes = undefined;
   }
 
   #update(): void {
     const hasUnsavedEdits = this.#notes?.hasUnsavedEdits === true;
     // The call's own warning ends with the call, whose next join would still save the edits.
-    if (hasUnsavedEdits || this.refused !== undefined) addEventListener('beforeunload', warn);
+    if (hasUnsavedEdits || this.#refused !== undefined) addEventListener('beforeunload', warn);
     else removeEventListener('beforeunload', warn);
-    if (this.#views === 0 && !hasUnsavedEdits) {
-      this.#notes?.close();
-      this.#notes = undefined;
-    }
+    if (this.#views === 0 && !hasUnsavedEdits) this.#close();
     const notes = this.#notes;
+    const isStranded = notes && hasUnsavedEdits && !['live', 'reconnecting'].includes(this.meeting.phase);
+    this.#stranded = isStranded ? { reason: words.callEnded, text: notes.doc.getText('notes').toJSON() } : undefined;
     this.status = notes?.status ?? 'loading';
     this.doc = this.status === 'loading' ? undefined : notes?.doc;
     if (notes !== undefined) this.error = notes.error && callErrorMessage(notes.error);

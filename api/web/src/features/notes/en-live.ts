@@ -20,6 +20,7 @@ export const notesPanelText = {
   deleteQuestion: 'Delete the notes for everyone?',
   deleteHint: "This can't be undone.",
   refused: "Your latest changes to the notes weren't saved",
+  callEnded: 'The call ended before they could be sent.',
   copy: 'Copy my version',
   copied: 'Copied',
   dismiss: 'Dismiss',

@@ -5,7 +5,7 @@ import * as Y from 'yjs';
 import { FakeSocket } from '../../../../client/src/testing/fake-socket';
 import type { Call } from '../../call/call.svelte';
 import { joinAs, MEETING, push, setSettings, STARTED_AT } from '../../testing/call';
-import { announces, click, clickRole, isGone, shows, textsOf } from '../../testing/page';
+import { announces, click, clickRole, hasFocus, isGone, shows, textsOf } from '../../testing/page';
 import { server } from '../../testing/server';
 import NotesText from './NotesText.svelte';
 import './parts';
@@ -21,12 +21,12 @@ const asksBeforeLeaving = (): boolean => !dispatchEvent(new Event('beforeunload'
 const type = (call: Call, text: string): void => call.notes.connection?.doc?.getText('notes').insert(0, text);
 
 /** Answers the page's request number `count` to open the notes. */
-async function deliver(count = 1): Promise<void> {
+async function deliver(count = 1, notes = NOTES.id): Promise<void> {
   await waitFor(() => expect(sent('open_notes')).toBe(count));
   const doc = new Y.Doc();
   doc.getText('notes').insert(0, 'Agenda');
   const update = Buffer.from(Y.encodeStateAsUpdate(doc)).toString('base64');
-  await push({ type: 'notes_update', notes: NOTES.id, update, synced: { first_client_id: 0, state_vector: 'AA==' } });
+  await push({ type: 'notes_update', notes, update, synced: { first_client_id: 0, state_vector: 'AA==' } });
 }
 
 async function openAs(role: string): Promise<Call> {
@@ -96,6 +96,37 @@ it('offers to copy what could not be saved', async () => {
   expect(asksBeforeLeaving()).toBe(true);
   call.notes.connection?.dismiss();
   expect(asksBeforeLeaving()).toBe(false);
+});
+
+it.each([
+  ['a move to another room', () => push({ type: 'notes', notes: { ...NOTES, id: 'notes_2' } }), 'notes_2'],
+  ['a refused edit', (call: Call) => ((FakeSocket.unknown = 'edit_notes'), type(call, 'Our ')), NOTES.id],
+])('gives the focus to the new editor after %s', async (_, replace, id) => {
+  const call = await openAs('attendee');
+  const old = screen.getByTestId('notes-editor');
+  old.focus();
+  await replace(call);
+  await deliver(2, id);
+  await waitFor(() => expect(old.isConnected).toBe(false));
+  await hasFocus('notes-editor');
+});
+
+it.each([
+  ['the meeting ends', () => push({ type: 'meeting', state: 'ended' })],
+  ['the user leaves', (call: Call) => call.meeting.leave()],
+])('offers what was typed offline when %s', async (_, end) => {
+  const call = await openAs('attendee');
+  FakeSocket.slow = { 1: 'edit_notes' };
+  type(call, 'Our ');
+  await end(call);
+  await isGone('notes-panel');
+  const { Unsaved, connection } = call.notes;
+  if (Unsaved && connection) render(Unsaved, { connection });
+  await shows('notes-refused', 'The call ended before they could be sent.');
+  await click('notes-copy');
+  expect([await navigator.clipboard.readText(), asksBeforeLeaving()]).toEqual(['Our Agenda', true]);
+  await click('notes-dismiss');
+  expect([textsOf('notes-refused'), asksBeforeLeaving()]).toEqual([[], false]);
 });
 
 it('says why the notes do not open, and tries again', async () => {

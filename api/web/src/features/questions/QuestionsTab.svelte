@@ -22,6 +22,7 @@
   const isPanellist = $derived(roster.self?.role === 'presenter' && permissions.settings.presenters_answer === true);
   const reviews = $derived(permissions.settings.review_questions === true);
   const denial = $derived(permissions.denial('ask'));
+  const isLocked = $derived(!questions.isEnabled || denial !== undefined);
   const allowsAnonymity = $derived(isPermitted('ask_anonymously', permissions.settings, roster.self));
   /** A ticked box stays, so that nobody is named against their will. */
   const needsName = $derived(questions.draft.anonymous && !allowsAnonymity);
@@ -106,7 +107,9 @@
   <p class="quiet" data-testid="questions-off">{isHost ? words.offForHosts : words.off}</p>
 {:else if denial !== undefined}
   <p class="quiet" data-testid="questions-denied">{denial}</p>
-{:else if !isHost || wantsToAsk}
+{/if}
+<!-- A lock doesn't take a begun question away, so that its field keeps the focus. -->
+{#if (!isLocked || questions.draft.text !== '') && (!isHost || wantsToAsk)}
   <form class="control-row" onsubmit={(event) => void ask(event)}>
     <label class="field">
       <span>{words.ask}</span>
@@ -115,6 +118,7 @@
         dir="auto"
         bind:this={field}
         bind:value={questions.draft.text}
+        readonly={isLocked}
         rows="2"
         maxlength="2000"
         data-testid="question-text"></textarea>
@@ -129,7 +133,11 @@
     {#if reviews && !isHost}<p class="quiet" data-testid="question-reviewed">{webinarText.review.reviewed}</p>{/if}
     {#if needsName}<p role="status" data-testid="question-needs-name">{words.needsName}</p>{/if}
     <div class="control-row">
-      <button class="button small" data-testid="ask" disabled={questions.draft.text.trim() === '' || needsName}>
+      <button
+        class="button small"
+        data-testid="ask"
+        disabled={questions.draft.text.trim() === '' || needsName || isLocked}
+      >
         {words.send}
       </button>
       {#if isHost}<button type="button" class="button plain small" onclick={cancel}>

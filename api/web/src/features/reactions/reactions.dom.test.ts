@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { requestsTo } from '../../../../client/src/testing/fake-socket';
 import { joinAs, MEETING, push, setMember, STARTED_AT } from '../../testing/call';
-import { click, clickRole, hasFocus, press, shows, textsOf, user } from '../../testing/page';
+import { chord, click, clickRole, hasFocus, press, shows, textsOf, user } from '../../testing/page';
 import { server } from '../../testing/server';
 
 const sent = (type: string) => requestsTo(1).filter((request) => request.type === type);
@@ -16,7 +16,7 @@ it('raises and lowers a hand, and lists hands in the order in which they were ra
   await shows('hand-announcement', 'Ada raised a hand');
   expect(textsOf('hands', '[data-testid=person-name]')).toEqual(['Me (you)', 'Ada']);
   expect(textsOf('hand-badge')).toHaveLength(2);
-  await user.keyboard('h');
+  await chord(1);
   expect(sent('hand')).toMatchObject([{ raised: true }, { raised: false }]);
 });
 

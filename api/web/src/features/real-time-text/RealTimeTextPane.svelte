@@ -17,6 +17,7 @@
   import { realTimeText as words } from './en-live';
   import { save, takeSaved } from './reload';
   import TypedLines from './TypedLines.svelte';
+  import { wrap } from './wrap';
 
   interface Props {
     meeting: Meeting;
@@ -28,14 +29,27 @@
     isPaused: boolean;
     /** The user has opened the pane, so it has the field and stays. */
     isOpen: boolean;
+    /** The user has asked for the field. It never takes the focus otherwise, since the room reads all that it gets. */
+    wantsFocus: boolean;
   }
 
-  let { meeting, roster, permissions, notices, size, isPaused, isOpen = $bindable() }: Props = $props();
+  let {
+    meeting,
+    roster,
+    permissions,
+    notices,
+    size,
+    isPaused,
+    isOpen = $bindable(),
+    wantsFocus = $bindable(),
+  }: Props = $props();
 
   /** After this pause, a line is finished, so that screen readers and the recording get it even without Enter. */
   const FINISH_AFTER_MS = 10_000;
   /** A pane that the user has not opened disappears after this time without typing. */
   const HIDE_AFTER_MS = 60_000;
+  /** A paste can fill this many lines. More would keep the room reading, and can't be withdrawn. */
+  const MAX_LINES = 10;
 
   const saved = untrack(() => takeSaved(meeting));
   const client = untrack(() => new RealTimeText(meeting, saved.lines));
@@ -54,12 +68,12 @@
       client.on('finished', ({ participant: id, name, unverified, text }) =>
         announce(words.typed(roster.nameOf({ id, name, unverified }), text)),
       ),
-      on(window, 'pagehide', () => save(meeting, client)),
+      on(window, 'pagehide', () =>
+        save(meeting, { lines, draft: client.draft, isOpen, hasFocus: document.activeElement === field }),
+      ),
     ];
-    if (saved.draft !== undefined) {
-      isOpen = true;
-      client.type(saved.draft.text, saved.draft.line);
-    }
+    if (saved.isOpen) [isOpen, wantsFocus] = [true, saved.hasFocus === true];
+    if (saved.draft !== undefined) client.type(saved.draft.text, saved.draft.line);
     return () => {
       for (const stop of stops) stop();
       client.dispose();
@@ -84,15 +98,30 @@
 
   $effect(() => {
     if (draft === '' || isComposed) return;
-    const timer = setTimeout(finish, draft.length < RealTimeText.MAX_LENGTH ? FINISH_AFTER_MS : 0);
+    const timer = setTimeout(finish, FINISH_AFTER_MS);
     return () => clearTimeout(timer);
   });
 
-  // A field that appears later, with the permission to speak, must not take the focus.
   $effect(() => {
-    if (isOpen) void tick().then(() => (field ?? pane?.querySelector<HTMLElement>('[tabindex]'))?.focus());
-    else untrack(finish);
+    if (!isOpen) untrack(finish);
   });
+
+  $effect(() => {
+    if (!wantsFocus) return;
+    wantsFocus = false;
+    void tick().then(() => field?.focus());
+  });
+
+  /** Text that doesn't fit continues in the next line. */
+  function type(typed: string): void {
+    const parts = wrap(typed, RealTimeText.MAX_LENGTH);
+    if (parts.length > MAX_LINES)
+      return notices.show({ key: 'real-time-text', title: words.tooLong, text: words.pasteLess });
+    for (const [index, part] of parts.entries()) {
+      if (index > 0) finish();
+      client.type(part);
+    }
+  }
 
   function finish(): void {
     client.finish().catch((cause: unknown) => {
@@ -111,10 +140,10 @@
   }
 
   function onkeydown(event: KeyboardEvent): void {
-    // When a host takes the field away, the rest of the sentence must not act as shortcuts.
-    if (isOpen && !mayType && event.key.length === 1) event.stopPropagation();
     if (event.key !== 'Escape' || isComposing(event)) return;
     event.preventDefault();
+    // Withdraws the unfinished line.
+    if (draft !== '') client.type('');
     close();
   }
 </script>
@@ -137,31 +166,36 @@
     <div class="buttons">
       <IconButton icon="close" label={words.close} testid="close-real-time-text" onclick={close} />
       {#if !isOpen && mayType}
-        <IconButton icon="keyboard" label={words.field} testid="start-typing" onclick={() => (isOpen = true)} />
+        <IconButton
+          icon="keyboard"
+          label={words.field}
+          testid="start-typing"
+          onclick={() => (isOpen = wantsFocus = true)}
+        />
       {/if}
     </div>
-    {#if isOpen && mayType}
+    {#if isOpen}
       <form class="flex-row" {onsubmit}>
         <input
           class="framed flex-fill"
           dir="auto"
           bind:this={field}
-          bind:value={() => draft, (typed) => client.type(typed)}
+          bind:value={() => draft, type}
           oncompositionstart={() => (isComposed = true)}
           oncompositionend={() => (isComposed = false)}
-          maxlength={RealTimeText.MAX_LENGTH}
+          readonly={!mayType}
           autocomplete="off"
           enterkeyhint="send"
           placeholder={words.field}
           aria-label={words.field}
           aria-describedby="real-time-hint"
+          data-live-field
           data-testid="real-time-field"
         />
-        <span id="real-time-hint" hidden>{words.hint}</span>
-        <IconButton icon="send" label={words.finish} look="hover-fill large accent" type="submit" />
+        <span id="real-time-hint" hidden>{mayType ? words.hint : words.mayNotType}</span>
+        <IconButton icon="send" label={words.finish} look="hover-fill large accent" type="submit" disabled={!mayType} />
       </form>
-    {:else if isOpen}
-      <p class="panel-hint" data-testid="may-not-type">{words.mayNotType}</p>
+      {#if !mayType}<p class="panel-hint" data-testid="may-not-type">{words.mayNotType}</p>{/if}
     {/if}
   </section>
 {/if}

@@ -8,6 +8,8 @@ export const realTimeText = {
   close: 'Hide real-time text',
   mayNotType: 'You can type when you may unmute.',
   notSent: "Your line wasn't finished.",
+  tooLong: 'That text is too long, so none of it was sent.',
+  pasteLess: 'Paste it in smaller parts.',
   /** Announces a finished line to screen readers. */
   typed: (name: string, words: string) => `${name} typed: ${words}`,
 };

@@ -307,7 +307,7 @@ export const call: CallTexts = {
     mutedHint: 'Sie sind stummgeschaltet.',
     muted: 'Sie sind stummgeschaltet',
     unmuted: 'Ihr Mikrofon ist an',
-    howToUnmute: 'Klicken Sie zum Sprechen hier, drücken Sie M oder halten Sie die Leertaste gedrückt.',
+    howToUnmute: 'Klicken Sie zum Sprechen hier oder halten Sie die Leertaste gedrückt.',
     tapToUnmute: 'Tippen Sie zum Sprechen hier.',
     pages: 'Seiten',
     previousPage: 'Vorherige Seite',

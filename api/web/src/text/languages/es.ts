@@ -293,8 +293,7 @@ export const call: CallTexts = {
     mutedHint: 'Su micrófono está silenciado.',
     muted: 'Micrófono silenciado',
     unmuted: 'Micrófono activado',
-    howToUnmute:
-      'Para activarlo, haga clic aquí, use la tecla M o mantenga presionada la barra espaciadora mientras habla.',
+    howToUnmute: 'Para activarlo, haga clic aquí o mantenga presionada la barra espaciadora mientras habla.',
     tapToUnmute: 'Toque aquí para activarlo.',
     pages: 'Páginas',
     previousPage: 'Página anterior',

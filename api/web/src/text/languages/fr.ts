@@ -325,8 +325,7 @@ export const call: CallTexts = {
     mutedHint: 'Votre micro est coupé.',
     muted: 'Votre micro est coupé',
     unmuted: 'Votre micro est activé',
-    howToUnmute:
-      'Pour vous faire entendre, cliquez ici, appuyez sur M ou maintenez la barre d’espace enfoncée en parlant.',
+    howToUnmute: 'Pour vous faire entendre, cliquez ici ou maintenez la barre d’espace enfoncée en parlant.',
     tapToUnmute: 'Appuyez ici pour l’activer.',
     pages: 'Pages',
     previousPage: 'Page précédente',

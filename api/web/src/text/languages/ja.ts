@@ -280,7 +280,7 @@ export const call: CallTexts = {
     mutedHint: 'ミュート中です。',
     muted: 'ミュートしました',
     unmuted: 'ミュートを解除しました',
-    howToUnmute: 'ここをクリックするか、Mキーを押すか、スペースキーを押しながら話してください。',
+    howToUnmute: 'ここをクリックするか、スペースキーを押しながら話してください。',
     tapToUnmute: '話すには、ここをタップしてください。',
     pages: 'ページ',
     previousPage: '前のページ',

@@ -286,7 +286,7 @@ export const call: CallTexts = {
     mutedHint: 'Seu microfone está desativado.',
     muted: 'Microfone desativado',
     unmuted: 'Microfone ativado',
-    howToUnmute: 'Para ativá-lo, clique aqui, pressione M ou segure a barra de espaço enquanto fala.',
+    howToUnmute: 'Para ativá-lo, clique aqui ou segure a barra de espaço enquanto fala.',
     tapToUnmute: 'Toque aqui para ativá-lo.',
     pages: 'Páginas',
     previousPage: 'Página anterior',

@@ -273,7 +273,7 @@ export const call: CallTexts = {
     mutedHint: '您已静音。',
     muted: '您已静音',
     unmuted: '您已解除静音',
-    howToUnmute: '如需发言，请点击此处、按 M 键，或按住空格键说话。',
+    howToUnmute: '如需发言，请点击此处，或按住空格键说话。',
     tapToUnmute: '点按此处即可发言。',
     pages: '分页',
     previousPage: '上一页',

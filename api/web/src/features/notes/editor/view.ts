@@ -13,7 +13,6 @@ import { backspace, deleteForward, enter, kindAt, linkAt, RULES, setLink, toggle
 import { paste } from './paste';
 import { schema } from './schema';
 import { type Tool, TOOLS, type ToolStates } from './tools';
-import { TypingGuard } from './typing-guard';
 
 export interface Listeners {
   onchange: (tools: ToolStates) => void;
@@ -33,7 +32,6 @@ export class NotesView {
   readonly #view: EditorView;
   readonly #binding: Binding;
   readonly #listeners: Listeners;
-  readonly #guard = new TypingGuard();
 
   /** The view is read-only until `configure` is called. */
   constructor(parent: HTMLElement, doc: Y.Doc, listeners: Listeners) {
@@ -58,11 +56,8 @@ export class NotesView {
       handleClick: ({ editable }, _, { target, button, shiftKey }) =>
         editable && button === 0 && !shiftKey && target instanceof Element && openLink(target.closest('a')?.href),
       handleDOMEvents: {
-        keydown: (_, event) => {
-          this.#guard.onkeydown(event);
-          // ProseMirror would swallow Escape, which closes the panel.
-          return event.key === 'Escape';
-        },
+        // ProseMirror would swallow Escape, which closes the panel.
+        keydown: (_, event) => event.key === 'Escape',
         // A tool has replaced the element that had the caret. ProseMirror would put the caret back only after a delay.
         focus: (view, { relatedTarget }) => {
           if (relatedTarget instanceof Element && relatedTarget.closest('[role=toolbar]') !== null) view.focus();
@@ -90,7 +85,6 @@ export class NotesView {
   destroy(): void {
     this.#binding.destroy();
     this.#view.destroy();
-    this.#guard.outlastEditor();
   }
 
   configure({ isEditable, label }: { isEditable: boolean; label: string }): void {
