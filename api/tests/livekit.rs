@@ -6,7 +6,7 @@ mod admission;
 mod connection;
 mod egress;
 mod events;
-mod grants;
+pub(crate) mod grants;
 mod history;
 mod moves;
 mod phones;
@@ -39,7 +39,7 @@ use crate::support::Answer;
 use crate::support::socket::{DEADLINE, LiveServer};
 
 /// An application of a tenant, with its key.
-struct Application<'s> {
+pub(crate) struct Application<'s> {
     server: &'s LiveServer,
     admin: String,
     id: String,
@@ -47,7 +47,7 @@ struct Application<'s> {
 }
 
 impl<'s> Application<'s> {
-    async fn of(server: &'s LiveServer, tenant: &str) -> Self {
+    pub(crate) async fn of(server: &'s LiveServer, tenant: &str) -> Self {
         Self::with(server, tenant, &json!({"name": "App"})).await
     }
 
@@ -59,7 +59,7 @@ impl<'s> Application<'s> {
     }
 
     /// Signs claims. `iss` and `exp` have defaults.
-    fn sign(&self, claims: &Value) -> String {
+    pub(crate) fn sign(&self, claims: &Value) -> String {
         let mut all = json!({"iss": self.id, "exp": now() + 600});
         all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
         jsonwebtoken::encode(&Header::default(), &all, &EncodingKey::from_secret(self.secret.as_bytes()).unwrap())
@@ -73,13 +73,13 @@ impl<'s> Application<'s> {
         self.sign(&json!({"sub": identity, "video": video}))
     }
 
-    async fn join(&self, identity: &str, room: &str, grants: &Value) -> (Client, JoinResponse) {
+    pub(crate) async fn join(&self, identity: &str, room: &str, grants: &Value) -> (Client, JoinResponse) {
         let mut client = connect(self.server, "/rtc", &self.token(identity, room, grants)).await.unwrap();
         let joined = client.joined().await;
         (client, joined)
     }
 
-    async fn call(&self, method: &str, grants: &Value, body: &Value) -> Answer {
+    pub(crate) async fn call(&self, method: &str, grants: &Value, body: &Value) -> Answer {
         let token = self.sign(&json!({"video": grants}));
         self.server.world.ask("POST", &format!("/twirp/livekit.{method}"), Some(&token), Some(body)).await
     }
@@ -98,7 +98,7 @@ fn with_request(path: &str, request: &[u8]) -> String {
 }
 
 /// Opens a WebSocket. A refusal is its status.
-async fn connect(server: &LiveServer, path: &str, token: &str) -> Result<Client, u16> {
+pub(crate) async fn connect(server: &LiveServer, path: &str, token: &str) -> Result<Client, u16> {
     let separator = if path.contains('?') { '&' } else { '?' };
     match connect_async(format!("{}{separator}access_token={token}", server.url.replace("/ws", path))).await {
         Ok((socket, _)) => Ok(Client(Box::new(socket))),
@@ -108,7 +108,7 @@ async fn connect(server: &LiveServer, path: &str, token: &str) -> Result<Client,
 }
 
 #[derive(Debug)]
-struct Client(Box<WebSocketStream<MaybeTlsStream<TcpStream>>>);
+pub(crate) struct Client(Box<WebSocketStream<MaybeTlsStream<TcpStream>>>);
 
 impl Client {
     async fn send(&mut self, request: Request) {
@@ -116,7 +116,7 @@ impl Client {
     }
 
     /// Reads messages until `find` returns something.
-    async fn until<T>(&mut self, find: impl Fn(Response) -> Option<T>) -> T {
+    pub(crate) async fn until<T>(&mut self, find: impl Fn(Response) -> Option<T>) -> T {
         // One deadline for all frames, since the node's pings never end.
         let deadline = tokio::time::Instant::now() + DEADLINE;
         loop {
@@ -129,7 +129,7 @@ impl Client {
         }
     }
 
-    async fn joined(&mut self) -> JoinResponse {
+    pub(crate) async fn joined(&mut self) -> JoinResponse {
         self.until(|message| if let Response::Join(joined) = message { Some(joined) } else { None }).await
     }
 

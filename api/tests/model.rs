@@ -1,6 +1,7 @@
 //! A model-based test of access. It plays [`steps`] against the API, at random and in fixed [`tours`]. After each step, it
 //! tries every credential that was ever issued and reads every notification ([`probes`]), and compares the results with
-//! the [`rules`]. The kinds of [`credentials`] and [`content`] come from the product's lists.
+//! the [`rules`]. The kinds of [`credentials`] and [`content`] come from the product's lists. LiveKit's [`grants`] have
+//! steps and rules of their own.
 //!
 //! A failure prints its seed and its steps. `MODEL_SEEDS=7..8` replays seed 7, and a wider range searches for more.
 
@@ -13,6 +14,7 @@ mod content;
 mod coverage;
 mod credentials;
 mod facts;
+mod grants;
 mod node;
 mod probes;
 mod rules;
@@ -122,6 +124,11 @@ async fn access_through_bigbluebuttons_api_follows_the_rules() {
 #[tokio::test]
 async fn access_through_lti_follows_the_rules() {
     check(async |seed| play(Kind::Lti, seed).await).await;
+}
+
+#[tokio::test]
+async fn livekits_grants_follow_the_rules() {
+    check(async |seed| grants::play(seed).await).await;
 }
 
 #[tokio::test]

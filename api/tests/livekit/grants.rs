@@ -15,36 +15,36 @@ use plenary_directory::directory::Directory as _;
 use plenary_directory::model::{ControlEvent, ControlRequest, Packet, PrivateChat, SessionId};
 use plenary_directory::state::{Command, MeetingPatch, State};
 use prost::Message as _;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::{Application, Client, Request, Response, connect, with_request};
 use crate::support::socket::LiveServer;
 
 #[derive(Debug, Clone, Copy)]
-enum Action {
-    Publish(TrackSource),
+pub(crate) enum Action {
+    Publish(TrackType, TrackSource),
+    /// Works only as the first action of a connection.
     Subscribe,
     SendData,
+    Transcribe,
     UpdateMetadata,
     BeSeen,
 }
 
 pub(super) async fn publishes(client: &mut Client, source: TrackSource) -> bool {
     let kind = if source == TrackSource::Microphone { TrackType::Audio } else { TrackType::Video };
-    client
-        .send(Request::AddTrack(AddTrackRequest {
-            cid: source.as_str_name().to_owned(),
-            r#type: kind.into(),
-            source: source.into(),
-            ..Default::default()
-        }))
-        .await;
+    adds_track(client, kind, source, String::new()).await
+}
+
+async fn adds_track(client: &mut Client, kind: TrackType, source: TrackSource, name: String) -> bool {
+    let (cid, r#type, source) = (format!("{}{name}", source.as_str_name()), kind.into(), source.into());
+    client.send(Request::AddTrack(AddTrackRequest { cid, name, r#type, source, ..Default::default() })).await;
     let is_published = |message: Response| matches!(message, Response::TrackPublished(_));
     client.pending().await.into_iter().any(is_published)
 }
 
 /// The commands that the media worker has got for LiveKit's clients since the last call.
-pub(super) fn requests(server: &LiveServer) -> Vec<ControlRequest> {
+pub(crate) fn requests(server: &LiveServer) -> Vec<ControlRequest> {
     let commands = std::mem::take(&mut *server.world.media.commands.lock()).into_iter();
     commands
         .filter_map(|(_, command)| if let MediaCommand::Control(request) = command { Some(request) } else { None })
@@ -58,23 +58,30 @@ pub(super) fn session_of(server: &LiveServer, room: &str, identity: &str) -> Ses
     record.unwrap().session.as_ref().unwrap().id
 }
 
-/// Whether a client with these grants can do something in a new room, in which another one publishes.
-async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, action: Action) -> bool {
-    let server = application.server;
+/// Opens a room with a client who publishes a camera.
+pub(crate) async fn open_room(application: &Application<'_>, room: &str) -> Client {
     let (mut other, _) = application.join("other", room, &json!({"canSubscribe": false})).await;
     assert!(publishes(&mut other, TrackSource::Camera).await);
-    requests(server);
-    let (mut client, _) = application.join("ada", room, grants).await;
+    requests(application.server);
+    other
+}
+
+/// Whether the client `ada` can do something in such a room.
+pub(crate) async fn succeeds(application: &Application<'_>, room: &str, client: &mut Client, action: Action) -> bool {
+    let server = application.server;
     match action {
-        Action::Publish(source) => publishes(&mut client, source).await,
+        Action::Publish(kind, source) => adds_track(client, kind, source, uuid::Uuid::new_v4().to_string()).await,
         Action::Subscribe => {
             client.pending().await;
             requests(server)
                 .iter()
                 .any(|request| matches!(request, ControlRequest::Offer { add, .. } if !add.is_empty()))
         }
-        Action::SendData => {
-            let value = Some(Content::User(UserPacket::default()));
+        Action::SendData | Action::Transcribe => {
+            let value = Some(match matches!(action, Action::SendData) {
+                true => Content::User(UserPacket::default()),
+                false => Content::Transcription(Default::default()),
+            });
             let packet =
                 Packet { is_reliable: true, bytes: DataPacket { value, ..Default::default() }.encode_to_vec() };
             let session = session_of(server, room, "ada");
@@ -104,17 +111,23 @@ async fn is_allowed(application: &Application<'_>, room: &str, grants: &Value, a
 
 #[tokio::test]
 async fn each_grant_of_a_participant_is_enforced() {
-    use Action::{BeSeen, Publish, SendData, Subscribe, UpdateMetadata};
-    use TrackSource::{Camera, Microphone, ScreenShare};
+    use Action::{BeSeen, Publish, SendData, Subscribe, Transcribe, UpdateMetadata};
+    use TrackSource::{Camera, Microphone, ScreenShare, Unknown};
+    use TrackType::{Audio, Video};
     let server = LiveServer::new().await;
     let application = Application::of(&server, "campus").await;
     let table = [
-        (json!({}), Publish(Camera), true),
-        (json!({"canPublish": false}), Publish(Camera), false),
-        (json!({"canPublishSources": ["microphone"]}), Publish(Microphone), true),
-        (json!({"canPublishSources": ["microphone"]}), Publish(Camera), false),
-        (json!({"canPublishSources": ["camera"]}), Publish(ScreenShare), false),
-        (json!({"canPublishSources": ["screen_share"]}), Publish(ScreenShare), true),
+        (json!({}), Publish(Video, Camera), true),
+        (json!({"canPublish": false}), Publish(Video, Camera), false),
+        (json!({"canPublishSources": ["microphone"]}), Publish(Audio, Microphone), true),
+        (json!({"canPublishSources": ["microphone"]}), Publish(Video, Camera), false),
+        (json!({"canPublishSources": ["camera"]}), Publish(Video, ScreenShare), false),
+        (json!({"canPublishSources": ["screen_share"]}), Publish(Video, ScreenShare), true),
+        (json!({"canPublishSources": ["microphone"]}), Publish(Video, Microphone), false),
+        (json!({"canPublishSources": ["camera"]}), Publish(Audio, Camera), false),
+        (json!({"canPublishSources": ["mic"]}), Publish(Video, Unknown), false),
+        (json!({}), Transcribe, false),
+        (json!({"agent": true}), Transcribe, true),
         (json!({}), Subscribe, true),
         (json!({"canSubscribe": false}), Subscribe, false),
         (json!({}), SendData, true),
@@ -127,11 +140,10 @@ async fn each_grant_of_a_participant_is_enforced() {
         (json!({"hidden": true}), BeSeen, false),
     ];
     for (row, (grants, action, expected)) in table.into_iter().enumerate() {
-        assert_eq!(
-            is_allowed(&application, &format!("room {row}"), &grants, action).await,
-            expected,
-            "{grants} {action:?}"
-        );
+        let room = format!("room {row}");
+        let _other = open_room(&application, &room).await;
+        let (mut client, _) = application.join("ada", &room, &grants).await;
+        assert_eq!(succeeds(&application, &room, &mut client, action).await, expected, "{grants} {action:?}");
     }
 }
 
@@ -189,12 +201,27 @@ async fn joining_hiding_and_working_need_their_grants() {
         (&first, "/rtc", &meeting, json!({}), None),
         (&first, "/rtc", &meeting, json!({"hidden": true}), Some(403)),
         (&first, "/rtc", &meeting, json!({"recorder": true}), Some(403)),
-        (&first, "/agent", "", json!({}), Some(403)),
-        (&first, "/agent", "", json!({"agent": true}), None),
+        (&first, "/agent", "", json!({"roomJoin": false}), Some(403)),
+        (&first, "/agent", "", json!({"agent": true}), Some(403)),
+        (&first, "/agent", "lab", json!({"agent": true, "roomJoin": false}), Some(403)),
+        (&first, "/agent", "", json!({"agent": true, "roomJoin": false}), None),
     ];
     for (application, path, room, grants, refusal) in table {
         let connected = connect(&server, path, &application.token("bob", room, &grants)).await;
         assert_eq!(connected.err(), refusal, "{path} {room} {grants}");
+    }
+}
+
+#[tokio::test]
+async fn a_removal_that_revokes_tokens_keeps_the_identity_out() {
+    let server = LiveServer::new().await;
+    let application = Application::of(&server, "campus").await;
+    for (identity, revoked_at, refusal) in [("ada", 0, None), ("bob", super::now(), Some(403))] {
+        let _client = application.join(identity, "lab", &json!({})).await;
+        let body = json!({"room": "lab", "identity": identity, "revoke_token_ts": revoked_at});
+        let admin = json!({"room": "lab", "roomAdmin": true});
+        assert_eq!(application.call("RoomService/RemoveParticipant", &admin, &body).await.status, StatusCode::OK);
+        assert_eq!(connect(&server, "/rtc", &application.token(identity, "lab", &json!({}))).await.err(), refusal);
     }
 }
 

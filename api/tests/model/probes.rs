@@ -36,7 +36,7 @@ impl Claim {
     }
 }
 
-fn compare(what: &str, succeeds: bool, is_allowed: bool) -> Outcome {
+pub(super) fn compare(what: &str, succeeds: bool, is_allowed: bool) -> Outcome {
     match (succeeds, is_allowed) {
         (true, false) => Err(format!("can {what}, but must not")),
         (false, true) => Err(format!("can't {what}, but should")),

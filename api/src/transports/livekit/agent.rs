@@ -24,6 +24,7 @@ use super::socket::{Closed, Socket, refuse};
 use super::token::{self, Claims, Grants};
 use super::view;
 use crate::app::App;
+use crate::http::problem::{Code, Problem};
 use crate::signalling::refusal;
 
 /// How often a worker's node looks for new dispatches.
@@ -40,7 +41,12 @@ const DECLINED_FOR: Duration = Duration::from_secs(10);
 
 pub(super) async fn connect(app: App, Credentials(access): Credentials, upgrade: WebSocketUpgrade) -> Response {
     let admitted = access.and_then(|access| {
-        access.require(access.claims.video.agent, "agent")?;
+        let grants = &access.claims.video;
+        access.require(grants.agent, "agent")?;
+        if grants.room_join || !grants.room.is_empty() {
+            let message = "a worker gets the jobs of all rooms: sign its token without `room` and `roomJoin`";
+            return Err(Problem::new(Code::AccessDenied, message));
+        }
         Ok((app.connections.take(access.address).map_err(refusal)?, access))
     });
     let (mut permits, access) = match admitted {

@@ -137,7 +137,7 @@ fn add_to_claims(claims: &mut Claims, metadata: String, attributes: HashMap<Stri
 
 fn client_of(Access { claims, .. }: &Access) -> LiveKitClient {
     LiveKitClient {
-        is_agent: claims.kind.eq_ignore_ascii_case("agent"),
+        is_agent: claims.video.agent || claims.kind.eq_ignore_ascii_case("agent"),
         metadata: claims.metadata.clone(),
         attributes: claims.attributes.clone(),
         permissions: claims.video.permissions().encode_to_vec().into(),

@@ -61,7 +61,7 @@ pub(super) struct Grants {
     pub(super) room_record: bool,
     /// The room to which participants may be moved.
     pub(super) destination_room: String,
-    /// May register as an agent worker.
+    /// Joins as an agent. Without `room` and `room_join`, it may register as an agent worker.
     pub(super) agent: bool,
     pub(super) hidden: bool,
     pub(super) recorder: bool,
@@ -75,7 +75,8 @@ pub(super) struct Grants {
 impl Grants {
     /// The grants for joining a room with these permissions.
     pub(super) fn to_join(room: &str, permissions: &ParticipantPermission) -> Self {
-        let sources = permissions.can_publish_sources().map(|source| source.as_str_name().to_lowercase());
+        let name = |source: &i32| TrackSource::try_from(*source).map_or("other", |known| known.as_str_name());
+        let sources = permissions.can_publish_sources.iter().map(|source| name(source).to_lowercase());
         Self {
             room: room.to_owned(),
             room_join: true,
@@ -91,13 +92,15 @@ impl Grants {
 
     /// The permissions in the room, with LiveKit's defaults.
     pub(super) fn permissions(&self) -> ParticipantPermission {
-        let source = |name: &String| TrackSource::from_str_name(&name.to_uppercase()).unwrap_or_default().into();
+        let source = |name: &String| TrackSource::from_str_name(&name.to_uppercase()).map(i32::from);
+        let sources: Vec<i32> = self.can_publish_sources.iter().filter_map(source).collect();
         let can_publish = self.can_publish.unwrap_or(true);
         ParticipantPermission {
-            can_publish,
+            // An empty list allows all sources, which a list of misspelt ones must not.
+            can_publish: can_publish && sources.is_empty() == self.can_publish_sources.is_empty(),
             can_subscribe: self.can_subscribe.unwrap_or(true),
             can_publish_data: self.can_publish_data.unwrap_or(can_publish),
-            can_publish_sources: self.can_publish_sources.iter().map(source).collect(),
+            can_publish_sources: sources,
             can_update_metadata: self.can_update_own_metadata,
             hidden: self.hidden,
             ..ParticipantPermission::default()

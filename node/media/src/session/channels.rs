@@ -32,7 +32,7 @@ const WRITE_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The number of channels that a session may open in its lifetime. str0m keeps a closed channel's buffer until the
 /// client acknowledges it, so this limit bounds memory use for clients that never acknowledge.
-const MAX_OPENED: u8 = 32;
+pub(super) const MAX_OPENED: u8 = 32;
 
 /// The packet loss from which SCTP packets are sent twice.
 const MIN_LOSS_FOR_COPIES: f64 = 0.005;

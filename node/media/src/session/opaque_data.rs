@@ -6,7 +6,7 @@ use plenary_model::Packet;
 use str0m::Event;
 use str0m::channel::ChannelId;
 
-use super::channels::{MAX_BUFFERED, MAX_BUFFERED_FOR_LOSSY};
+use super::channels::{MAX_BUFFERED, MAX_BUFFERED_FOR_LOSSY, MAX_OPENED};
 use super::{ChannelEvent, Session, SessionOutput};
 use crate::io::CloseReason;
 use crate::limits::bucket::{Bucket, Rate};
@@ -22,6 +22,7 @@ const MAX_WAITING: u64 = 8 << 20;
 pub(crate) struct OpaqueChannels {
     /// The data channel of each lane.
     channels: [Option<ChannelId>; 2],
+    opened: u8,
     allowance: Bucket,
     /// Whether a reliable packet for the client was dropped. Only the end of its session can tell it that.
     pub(super) has_lost_packet: bool,
@@ -32,8 +33,12 @@ impl Session {
     pub(super) fn handle_opaque_channel(&mut self, now: Instant, event: Event) -> Option<SessionOutput> {
         let opaque = self.opaque.as_mut()?;
         match event {
+            Event::ChannelOpen(..) if opaque.opened == MAX_OPENED => {
+                Some(SessionOutput::Closed(CloseReason::MediaLost))
+            }
             // Other channels stay open but unused, because the SDKs report a closed one as an error.
             Event::ChannelOpen(id, label) => {
+                opaque.opened += 1;
                 let lane = Lane::ALL.into_iter().find(|lane| label.strip_prefix('_') == Some(lane.label()))?;
                 opaque.channels[lane as usize] = Some(id);
                 None

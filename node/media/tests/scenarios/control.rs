@@ -1,6 +1,7 @@
 //! Sessions that their transport controls.
 
 use plenary_media::io::SessionEvent;
+use plenary_media::message::Lane;
 use plenary_model::{Binding, ControlRequest, MediaKind, SessionOptions, Source};
 
 use crate::common::{Link, World, ms, secs};
@@ -78,6 +79,16 @@ fn a_session_is_closed_after_a_longer_outage() {
     world.run(secs(13));
     assert!(!is_closed(&mut world));
     world.run_until(secs(3), is_closed);
+}
+
+#[test]
+fn a_session_is_closed_if_its_client_keeps_opening_data_channels() {
+    let mut world = connected(85);
+    for is_too_many in [false, true] {
+        (0..20).for_each(|_| world.client(2).open_channel(Lane::Reliable));
+        world.run(secs(1));
+        assert_eq!(is_closed(&mut world), is_too_many);
+    }
 }
 
 #[test]

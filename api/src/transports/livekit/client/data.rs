@@ -81,6 +81,8 @@ fn stamp(mut packet: DataPacket, sender: &ParticipantInfo) -> Option<DataPacket>
     packet.sequence = 0;
     match packet.value.as_mut()? {
         Value::Speaker(_) | Value::Metrics(_) => return None,
+        // It names its speaker inside, so it could put words into anyone's mouth.
+        Value::Transcription(_) if sender.kind() != Kind::Agent => return None,
         Value::User(user) => {
             user.participant_identity.clone_from(&packet.participant_identity);
             user.participant_sid.clone_from(&packet.participant_sid);

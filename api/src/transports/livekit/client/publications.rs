@@ -105,14 +105,17 @@ fn may_publish(permissions: &ParticipantPermission, source: TrackSource) -> bool
     permissions.can_publish && (sources.is_empty() || sources.contains(&source.into()))
 }
 
-/// The first source of a track's type. A track without a known source counts as a microphone or camera.
+/// The first source of a track's type. A track without a known source counts as a microphone or camera. `None` if the
+/// source is of another kind than the track, because the grants are checked by source.
 fn first_source(request: &AddTrackRequest) -> Option<Source> {
     match (request.r#type(), request.source()) {
         (TrackType::Audio, TrackSource::ScreenShareAudio) => Some(Source::ScreenAudio),
-        (TrackType::Audio, _) => Some(Source::Microphone),
+        (TrackType::Audio, TrackSource::Microphone | TrackSource::Unknown) => Some(Source::Microphone),
         (TrackType::Video, TrackSource::ScreenShare) => Some(Source::Screen),
-        (TrackType::Video, _) => Some(Source::Camera),
-        (TrackType::Data, _) => None,
+        (TrackType::Video, TrackSource::Camera | TrackSource::Unknown) => Some(Source::Camera),
+        (TrackType::Audio, TrackSource::Camera | TrackSource::ScreenShare)
+        | (TrackType::Video, TrackSource::Microphone | TrackSource::ScreenShareAudio)
+        | (TrackType::Data, _) => None,
     }
 }
 
@@ -215,8 +218,11 @@ impl Client {
     }
 
     fn add_publication(&mut self, request: &AddTrackRequest) -> Result<TrackInfo, (Reason, String)> {
-        let first = first_source(request).filter(|_| may_publish(&self.roster.permissions(), request.source()));
-        let first = first.ok_or_else(|| (Reason::NotAllowed, "you may not publish this track".to_owned()))?;
+        if !may_publish(&self.roster.permissions(), request.source()) {
+            return Err((Reason::NotAllowed, "you may not publish this track".to_owned()));
+        }
+        let mismatch = "a track must be audio or video, with a source of the same kind";
+        let first = first_source(request).ok_or_else(|| (Reason::InvalidRequest, mismatch.to_owned()))?;
         let version = self.app.directory().read_local().cluster_version();
         let source = free_source(first, &self.publications, version).map_err(|limit| (Reason::LimitExceeded, limit))?;
         let info = describe(request, &self.entry.sdk);

@@ -180,6 +180,7 @@ impl Client {
         let (own, access) = (&self.roster.own, &self.entry.access);
         let claims = Claims {
             name: own.name.clone(),
+            kind: if self.entry.client.is_agent { "agent".to_owned() } else { access.claims.kind.clone() },
             metadata: own.metadata.clone(),
             attributes: own.attributes.clone().into_iter().collect(),
             video: Grants::to_join(&access.claims.video.room, &self.roster.permissions()),

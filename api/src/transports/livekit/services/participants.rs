@@ -3,9 +3,9 @@
 use livekit_protocol::data_packet::{Kind, Value};
 use livekit_protocol::{
     DataPacket, ListParticipantsRequest, ListParticipantsResponse, MuteRoomTrackRequest, MuteRoomTrackResponse,
-    ParticipantInfo, RemoveParticipantResponse, RoomParticipantIdentity, SendDataRequest, SendDataResponse,
-    UpdateParticipantMetadata, UpdateParticipantRequest, UpdateSubscriptionsRequest, UpdateSubscriptionsResponse,
-    UserPacket,
+    ParticipantInfo, ParticipantPermission, RemoveParticipantResponse, RoomParticipantIdentity, SendDataRequest,
+    SendDataResponse, UpdateParticipantMetadata, UpdateParticipantRequest, UpdateSubscriptionsRequest,
+    UpdateSubscriptionsResponse, UserPacket,
 };
 use plenary_directory::model::{MeetingId, Packet, Participant, ParticipantId};
 use plenary_directory::state::Command;
@@ -32,14 +32,16 @@ pub(super) async fn get(call: &Call, request: RoomParticipantIdentity) -> Result
     Ok(view::participant(&find(call, &request.room, &request.identity).await?))
 }
 
-/// As in LiveKit, the participant can join again with a valid token.
+/// As in LiveKit, the participant can join again with a valid token. Single tokens can't be revoked, so a request that
+/// asks for that blocks the identity until the meeting ends.
 pub(super) async fn remove(
     call: &Call,
     request: RoomParticipantIdentity,
 ) -> Result<RemoveParticipantResponse, Problem> {
     let Participant { meeting, id, .. } = find(call, &request.room, &request.identity).await?;
     let (participants, invited, reason) = (vec![id], Vec::new(), String::new());
-    let command = Command::RemoveParticipants { meeting, participants, invited, reason, may_return: true };
+    let may_return = request.revoke_token_ts == 0;
+    let command = Command::RemoveParticipants { meeting, participants, invited, reason, may_return };
     call.access.propose(&call.app, meeting, command).await?;
     Ok(RemoveParticipantResponse {})
 }
@@ -59,12 +61,15 @@ pub(super) async fn mute(call: &Call, request: MuteRoomTrackRequest) -> Result<M
     Ok(MuteRoomTrackResponse { track: Some(track) })
 }
 
+#[expect(deprecated, reason = "the SDKs still take a participant with `permission.agent` for an agent")]
 pub(super) async fn update(call: &Call, request: UpdateParticipantRequest) -> Result<ParticipantInfo, Problem> {
     let UpdateParticipantRequest { room, identity, metadata, permission, name, attributes } = request;
     let record = find_client(call, &room, &identity).await?;
     if permission.as_ref().is_some_and(|permission| permission.hidden) {
         call.access.check_may_hide(&call.app.directory().read_local(), record.meeting)?;
     }
+    // Only a token makes an agent.
+    let permission = permission.map(|permission| ParticipantPermission { agent: false, ..permission });
     let request = UpdateParticipantMetadata { metadata, name, attributes, request_id: 0 };
     client::update(&call.app, &call.access, &record, request, permission, false).await?;
     let state = call.app.directory().read_local();
