@@ -32,6 +32,7 @@ mod mail;
 mod media;
 mod model_servers;
 mod peers;
+mod platforms;
 mod probes;
 mod providers;
 mod speech;
@@ -136,6 +137,7 @@ impl Doctor {
         findings.extend(streams::check(state.streams()));
         findings.extend(jobs::check(&state, &self.config, self.directory.time()));
         findings.extend(api_keys::check(&state.suspended_keys()));
+        findings.extend(platforms::check(state.platform_keys()));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
         let findings = [cluster::judge(&status), files, links::judge(&links, &status.unreachable), findings].concat();

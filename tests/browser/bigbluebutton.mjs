@@ -105,6 +105,7 @@ async function createSecret({ host: admin, look }) {
   for (const button of ['administration', 'admin-integrations', 'add-bigbluebutton']) await click(admin, button);
   await byId(admin, 'bigbluebutton-name').fill('Moodle');
   await byId(admin, 'bigbluebutton-application').fill('moodle');
+  await byId(admin, 'bigbluebutton-product').selectOption('Moodle');
   await click(admin, 'save-bigbluebutton');
   await says(admin, 'bigbluebutton-keys', 'moodle');
   // The other cards get content too, for the inspection.

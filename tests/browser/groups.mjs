@@ -20,6 +20,7 @@ async function connectPlatform(site) {
   for (const button of ['admin-integrations', 'add-bigbluebutton']) await click(admin, button);
   await byId(admin, 'bigbluebutton-name').fill('Moodle');
   await byId(admin, 'bigbluebutton-application').fill('moodle');
+  await byId(admin, 'bigbluebutton-product').selectOption('Moodle');
   await click(admin, 'save-bigbluebutton');
   await says(admin, 'bigbluebutton-keys', 'moodle');
   const access = await admin.evaluate(() => [document.querySelector('[data-testid=bigbluebutton-url]').textContent, document.querySelector('[data-testid=secret]').value]);

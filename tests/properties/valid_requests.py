@@ -444,6 +444,10 @@ GOOD = {
     "DELETE /api/meeting/{meeting_id}/participants": member,
     "PATCH /api/meeting/{meeting_id}/participants/{participant_id}": lambda: changed(name="Bob, minutes"),
     "PATCH /api/meeting/{meeting_id}/participants/{participant_id}/role": lambda: changed(new_role="presenter"),
+    "PATCH /api/keys/{key_id}": lambda: (
+        {"key_id": ask("POST", "/api/keys", {"name": "Rooms", "application": "rooms", "platform": "bigbluebutton"})["id"]},
+        {"trust_user_ids": True},
+    ),
     "DELETE /api/keys/{key_id}": lambda: ({"key_id": ask("POST", "/api/keys", {"name": "Timetable"})["id"]}, None),
     "POST /api/webhooks": lambda: ({}, {"url": "https://receiver.invalid/"}),
     "GET /api/webhooks/{webhook_id}": lambda: (webhook(), None),

@@ -173,7 +173,7 @@ impl Launch {
             None => hash(&[issuer, deployment, &link], 16),
         };
         let sent = claims::list(claims, &lti("roles"))?;
-        let is_instructor = roles::is_host(&sent, &registration.host_roles);
+        let is_instructor = roles::is_host(&sent, registration);
         Ok(Self {
             key,
             room: format!("lti-{room}"),

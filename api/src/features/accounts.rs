@@ -8,6 +8,7 @@ pub(crate) mod invitations;
 pub(crate) mod keys;
 pub(crate) mod names;
 pub(crate) mod people;
+mod platform_trust;
 pub(crate) mod routes;
 pub(crate) mod sign_in;
 mod unlisted;

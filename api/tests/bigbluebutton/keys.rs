@@ -1,7 +1,8 @@
 //! Checksums, and what belongs to a shared secret.
 
 use aws_lc_rs::digest::{SHA1_FOR_LEGACY_USE_ONLY, SHA256, SHA384, SHA512};
-use plenary_directory::model::ParticipantStatus;
+use plenary_directory::model::{self, ParticipantStatus};
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use super::platform::{Platform, STUDENT, TEACHER, Xml, signed};
@@ -80,25 +81,63 @@ async fn a_replaced_secret_keeps_rooms_people_and_recordings() {
     assert!(lms.plays(listed.recorded("playback/format/url")).await);
 }
 
+/// Whether somebody waits, and whether their name is marked.
+async fn arrival(lms: &Platform, who: &str) -> [bool; 2] {
+    let record = lms.participant(&lms.arrive(&format!("fullName=Kim&{who}")).await);
+    [record.status == ParticipantStatus::Waiting, record.is_unverified()]
+}
+
 #[tokio::test]
-async fn a_user_id_skips_the_waiting_room_unless_it_is_a_visitors_or_the_administrator_doubts_it() {
+async fn a_user_id_skips_the_waiting_room_only_if_the_administrator_trusts_it_and_it_is_no_visitors() {
     let mut lms = Platform::new().await;
     lms.choose_policy("school").await;
-    lms.create("").await;
-    let waits = async |lms: &Platform, who: &str| {
-        let record = lms.participant(&lms.arrive(&format!("fullName=Kim&{who}")).await);
-        assert_eq!(record.is_unverified(), record.status == ParticipantStatus::Waiting, "{who}");
-        assert_eq!(record.user.as_ref().unwrap().is_throwaway(), who.contains("gl-guest-"), "{who}");
-        record.status == ParticipantStatus::Waiting
-    };
-    assert!(!waits(&lms, "role=VIEWER&userID=gl-1").await);
-    assert!(waits(&lms, "role=VIEWER&userID=gl-guest-2").await);
-    let key = json!({"name": "Rooms", "application": "moodle", "platform": "bigbluebutton", "trust_user_ids": false});
-    lms.key = as_admin(lms.world(), "POST", "keys", key).await;
-    assert_eq!(lms.key["trust_user_ids"], false);
-    assert!(waits(&lms, "role=VIEWER&userID=3").await);
-    let nameless = lms.participant(&lms.arrive("fullName=Kim&role=VIEWER").await);
-    assert!(nameless.is_unverified() && nameless.status == ParticipantStatus::Waiting);
-    assert!(!waits(&lms, "role=VIEWER&userID=4&guest=false").await);
-    assert!(!waits(&lms, "role=MODERATOR&userID=5").await);
+    assert_eq!((&lms.key["trust_user_ids"], &lms.key["needs_decision"]), (&json!(false), &Value::Null));
+    for is_trusted in [false, true] {
+        lms.create("").await;
+        for (who, expected) in [
+            ("role=VIEWER&userID=gl-1", [!is_trusted; 2]),
+            ("role=VIEWER&userID=gl-guest-2", [true, true]),
+            ("role=VIEWER", [true, true]),
+            ("role=VIEWER&guest=false", [false, true]),
+            ("role=VIEWER&userID=4&guest=false", [false, false]),
+            ("role=MODERATOR&userID=5", [false, false]),
+        ] {
+            assert_eq!(arrival(&lms, who).await, expected, "{who}, trusted: {is_trusted}");
+        }
+        for id in ["gl-1", "gl-guest-2"] {
+            let record = lms.participant(&lms.arrive(&format!("fullName=Kim&role=VIEWER&userID={id}")).await);
+            assert_eq!(record.user.unwrap().is_throwaway(), id.contains("gl-guest-"), "{id}");
+        }
+        lms.end().await;
+        let key =
+            json!({"name": "Rooms", "application": "moodle", "platform": "bigbluebutton", "trust_user_ids": true});
+        lms.use_key("campus_123", key).await;
+    }
+}
+
+#[tokio::test]
+async fn a_secret_of_version_6_trusts_no_user_id_until_an_administrator_decides() {
+    let lms = Platform::new().await;
+    let mut key = lms.state().platform_keys().next().unwrap().clone();
+    lms.propose(Command::RevokeKey { tenant: key.tenant.clone(), key: key.id }).await;
+    let Some(model::Platform::BigBlueButton { doubts_user_ids, .. }) = &mut key.platform else { panic!("{key:?}") };
+    *doubts_user_ids = false;
+    lms.propose(Command::CreateKey(key.into())).await;
+    lms.create("guestPolicy=ALWAYS_ACCEPT_AUTH").await;
+    assert_eq!(as_admin(lms.world(), "GET", "keys", Value::Null).await[0]["needs_decision"], true);
+    assert_eq!(arrival(&lms, "role=VIEWER&userID=1").await, [true, true]);
+    for is_trusted in [true, false] {
+        let key = lms.trust_user_ids(is_trusted).await;
+        assert_eq!((&key["trust_user_ids"], &key["needs_decision"]), (&json!(is_trusted), &Value::Null));
+        assert_eq!(arrival(&lms, &format!("role=VIEWER&userID={is_trusted}")).await, [!is_trusted; 2]);
+    }
+    let path = format!("/api/keys/{}", text(&lms.key["id"]));
+    for (tenant, body, status) in [
+        ("other", json!({"trust_user_ids": true}), 404),
+        ("campus_123", json!({"lti": {"host_roles": ["instructor"]}}), 409),
+        ("campus_123", json!({}), 409),
+    ] {
+        let admin = lms.world().token_with("root", tenant, Some("admin"));
+        assert_eq!(lms.world().ask("PATCH", &path, Some(&admin), Some(&body)).await.status, status, "{body}");
+    }
 }

@@ -24,7 +24,10 @@ fn rows(call: &str) -> Vec<(&'static str, &'static str, &'static str)> {
         examples.map(move |(name, value)| (name, value, cells[3]))
     });
     let rows: Vec<_> = rows.collect();
-    assert!(rows.len() > 5 && rows.iter().all(|row| ["applied", "reported", "harmless"].contains(&row.2)), "{rows:?}");
+    assert!(
+        rows.len() > 5 && rows.iter().all(|row| ["applied", "stricter", "reported", "harmless"].contains(&row.2)),
+        "{rows:?}"
+    );
     rows
 }
 
@@ -44,7 +47,14 @@ async fn opened(lms: &Platform, query: &str, body: &str) -> (String, Vec<String>
     let settings = state.room_settings(id).unwrap().clone();
     let ends_at = settings.ends_at.map(|_| Timestamp::default());
     let documents = Vec::from_iter(state.documents(id).map(|(_, one)| (&one.name, one.is_downloadable, &one.error)));
-    let all = (own, meeting.private_chat, &meeting.recording, state.platform_meeting(id), documents);
+    let all = (
+        own,
+        meeting.private_chat,
+        meeting.breakout_permissions,
+        &meeting.recording,
+        state.platform_meeting(id),
+        documents,
+    );
     let all = format!("{all:?} {:?}", RoomSettings { ends_at, unsupported: Vec::new(), ..settings.clone() });
     lms.call("end", query).await;
     (all, settings.unsupported)
@@ -54,15 +64,16 @@ async fn opened(lms: &Platform, query: &str, body: &str) -> (String, Vec<String>
 async fn each_parameter_of_create_does_what_the_table_says() {
     let lms = Platform::new().await;
     for (name, value, result) in rows("`create`") {
-        let base = if name == "disabledFeaturesExclude" {
-            format!("{CREATE}&disabledFeatures={value}")
-        } else {
-            CREATE.to_owned()
+        let base = match name {
+            "disabledFeaturesExclude" => format!("{CREATE}&disabledFeatures={value}"),
+            "webcamsOnlyForModerator" => format!("{CREATE}&lockSettingsDisableCam=false"),
+            _ => CREATE.to_owned(),
         };
         let (plain, _) = opened(&lms, &query(&base, "", None), "").await;
         let (changed, reported) = opened(&lms, &query(&base, name, Some(value)), "").await;
         let expected = if name == "disabledFeatures" { format!("{name}={value}") } else { name.to_owned() };
-        if result == "reported" {
+        if matches!(result, "stricter" | "reported") {
+            assert!(changed != plain || result == "reported", "{name} has no effect");
             assert_eq!(reported, [&*expected]);
             let word = expected.trim_start_matches("disabledFeatures=").trim_start_matches("meta_bbb-");
             assert!(WORDS.contains(&format!("'{word}'")), "the web client has no words for {expected}");

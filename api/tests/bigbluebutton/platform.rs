@@ -15,8 +15,9 @@ use plenary_api::settings::Settings;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::local::Local;
-use plenary_directory::model::{Meeting, Timestamp};
-use plenary_directory::state::{DueCommands, State};
+use plenary_directory::model::versions::FORMAT;
+use plenary_directory::model::{self, Meeting, NodeId, Timestamp};
+use plenary_directory::state::{Command, DueCommands, State};
 use saml_rs::xml::dom::{Node, parse};
 use serde_json::{Value, json};
 
@@ -128,6 +129,25 @@ impl Platform {
         self.use_key(tenant, json!({"name": "Courses", "application": application, "platform": "bigbluebutton"})).await
     }
 
+    pub(super) async fn trust_user_ids(&self, is_trusted: bool) -> Value {
+        let path = format!("keys/{}", text(&self.key["id"]));
+        as_admin(self.world(), "PATCH", &path, json!({"trust_user_ids": is_trusted})).await
+    }
+
+    /// A cluster whose nodes support the newest version, and which has not been raised to it yet.
+    pub(super) async fn of_version(version: u8) -> Self {
+        let mut lms = Self::new().await;
+        lms.world().directory.restore(Arc::default());
+        lms.world().register_node(NodeId::new(1), "127.0.0.1:4500", model::Node::version_of("test", FORMAT)).await;
+        lms.propose(Command::SetClusterVersion { version }).await;
+        lms.use_new_key("campus_123", "moodle").await;
+        lms
+    }
+
+    pub(super) async fn propose(&self, command: Command) {
+        self.world().directory.propose(None, command).await.unwrap();
+    }
+
     pub(super) async fn use_key(&mut self, tenant: &str, body: Value) -> Value {
         let admin = self.world().token_with("root", tenant, Some("admin"));
         let key = succeed(self.world(), "POST", "keys", Some(&admin), body).await;
@@ -214,7 +234,7 @@ impl Platform {
         person
     }
 
-    pub(super) fn participant(&self, person: &Person) -> plenary_directory::model::Participant {
+    pub(super) fn participant(&self, person: &Person) -> model::Participant {
         self.state().participant(person.meeting.parse().unwrap(), person.id.parse().unwrap()).unwrap().clone()
     }
 

@@ -1,6 +1,7 @@
 //! Listing and managing recordings.
 
 use plenary_directory::model::RecordingStatus;
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use super::platform::{Person, Platform, TEACHER, Xml};
@@ -173,26 +174,68 @@ async fn allow_recording(lms: &Platform, host: &Person, is_on: bool) -> Answer {
 #[tokio::test]
 async fn a_host_cannot_record_unless_the_platform_allows_it() {
     let lms = Platform::new().await;
-    lms.create("record=false").await;
-    assert_eq!(allow_recording(&lms, &lms.enter(TEACHER).await, true).await.code(), "RECORDING_DISABLED");
+    for query in ["record=false", "record=true&allowStartStopRecording=false"] {
+        lms.create(query).await;
+        assert_eq!(
+            allow_recording(&lms, &lms.enter(TEACHER).await, true).await.code(),
+            "RECORDING_DISABLED",
+            "{query}"
+        );
+        lms.end().await;
+    }
 }
 
 #[tokio::test]
-async fn the_longest_of_several_recordings_is_listed_and_all_are_unpublished_and_deleted() {
+async fn turning_recording_off_and_on_continues_the_same_recording() {
     let lms = Platform::new().await;
     let (id, teacher) = (lms.create("record=true").await, lms.enter(TEACHER).await);
+    let statuses = || Vec::from_iter(lms.state().all_recordings().map(|one| one.status));
+    lms.start_recording(&teacher).await;
+    allow_recording(&lms, &teacher, false).await;
+    for action in ["start", "resume"] {
+        let path = format!("/api/meeting/{id}/recordings/{action}");
+        let answer = lms.world().ask("POST", &path, Some(&teacher.token), Some(&json!({}))).await;
+        assert_eq!((answer.code().as_str(), statuses()), ("RECORDING_DISABLED", vec![RecordingStatus::Paused]));
+    }
+    allow_recording(&lms, &teacher, true).await;
+    lms.rest(&teacher, "POST", "recordings/start", json!({})).await;
+    assert_eq!(statuses(), [RecordingStatus::Active]);
+}
+
+#[tokio::test]
+async fn several_recordings_of_a_class_are_listed_announced_published_and_deleted_together() {
+    // This version stops a recording when recording is turned off.
+    let lms = Platform::of_version(6).await;
+    let id = lms.create("record=true&meta_bbb-recording-ready-url=https://lms.example/ready").await;
+    let (teacher, mut recorders) = (lms.enter(TEACHER).await, Vec::new());
     for minutes in [1, 30, 2] {
         allow_recording(&lms, &teacher, true).await;
-        let recorder = lms.start_recording(&teacher).await;
+        recorders.push(lms.start_recording(&teacher).await);
         lms.wait(minutes).await;
         allow_recording(&lms, &teacher, false).await;
+    }
+    lms.propose(Command::SetClusterVersion { version: 7 }).await;
+    lms.end().await;
+    for recorder in recorders {
+        assert_eq!(lms.call("getRecordings", "state=any").await.recorded("state"), "processing");
+        assert_eq!(Vec::from_iter(lms.state().callbacks().map(|(_, one)| one.due_at)), [None]);
         recorder.finish(&teacher.id).await;
     }
-    lms.end().await;
-    assert_eq!(lms.call("getRecordings", "").await.recorded("playback/format/length"), "31");
-    lms.call("publishRecordings", &format!("recordID={id}&publish=false")).await;
-    let state = lms.state();
-    assert_eq!(state.all_recordings().filter(|one| state.is_withheld(one, &lms.meeting(&id))).count(), 3);
+    lms.delivered().await;
+    assert_eq!(lms.site.urls(), ["https://lms.example/ready"]);
+    let listed = lms.call("getRecordings", &format!("recordID={id}")).await;
+    let all = |name: &str| listed.all(&format!("recordings/recording/playback/format/{name}"));
+    assert_eq!([all("type"), all("length")], [["presentation", "part-1", "part-3"], ["31", "2", "3"]]);
+    for publishes in [false, true] {
+        lms.call("publishRecordings", &format!("recordID={id}&publish={publishes}")).await;
+        for url in all("url") {
+            assert_eq!(lms.plays(url).await, publishes, "{url}");
+        }
+    }
+    let first = lms.state().all_recordings().next().unwrap().id;
+    as_admin(lms.world(), "PUT", &format!("meeting/{id}/recordings/{first}/access"), json!({"access": "hosts"})).await;
+    let listed = lms.call("getRecordings", "").await;
+    assert_eq!(listed.all("recordings/recording/playback/format/type"), ["presentation", "part-3"]);
     lms.call("deleteRecordings", &format!("recordID={id}")).await;
     assert_eq!(lms.state().all_recordings().count(), 0);
 }

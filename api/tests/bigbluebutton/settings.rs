@@ -1,11 +1,8 @@
 //! Locks, guests and the tenant's policy.
 
-use std::sync::Arc;
-
 use plenary_directory::directory::Directory;
-use plenary_directory::model::versions::FORMAT;
-use plenary_directory::model::{Node, NodeId, ParticipantStatus, Permission, PrivateChat, Role};
-use plenary_directory::state::{Command, Quota, QuotaCommand, QuotaSetting};
+use plenary_directory::model::{Meeting, ParticipantStatus, Permission, PrivateChat, Role};
+use plenary_directory::state::{Command, MeetingPatch, Quota, QuotaCommand, QuotaSetting};
 use serde_json::{Value, json};
 
 use super::platform::{Platform, STUDENT, TEACHER};
@@ -28,6 +25,49 @@ async fn each_lock_denies_its_permission() {
     let meeting = lms.meeting(&lms.create(query).await);
     assert_eq!((meeting.private_chat, meeting.max_participants), (PrivateChat::Hosts, 7));
     assert!(!meeting.features.chat_enabled && !meeting.features.recording_enabled);
+}
+
+/// Whether attendees can show cameras, draw, draw in groups and write to each other, and whether the chat is recorded.
+fn exposure(meeting: &Meeting) -> [bool; 5] {
+    let [camera, draws] = [Permission::Camera, Permission::Draw].map(|one| !meeting.denied.contains(&one));
+    let has_private_chat = meeting.private_chat == PrivateChat::Everyone;
+    [camera, draws, meeting.breakout_permissions.draw, has_private_chat, meeting.recording.record_chat]
+}
+
+#[tokio::test]
+async fn what_a_platform_wants_hidden_is_off_also_in_a_room_from_before_the_upgrade() {
+    for (parameter, expected) in [
+        ("webcamsOnlyForModerator=false", [true; 5]),
+        ("webcamsOnlyForModerator=true", [false, true, true, true, true]),
+        ("webcamsOnlyForModerator=yes", [false, true, true, true, true]),
+        ("lockSettingsHideViewersAnnotation=true", [true, false, false, true, true]),
+        ("lockSettingsHideViewersCursor=true", [true, false, false, true, true]),
+        ("breakoutRoomsPrivateChatEnabled=false", [true, true, true, false, true]),
+        ("meta_bbb-anonymize-chat=false", [true; 5]),
+        ("meta_bbb-anonymize-chat=true", [true, true, true, true, false]),
+        ("meta_bbb-anonymize-chat-moderators=true", [true, true, true, true, false]),
+    ] {
+        let lms = Platform::of_version(6).await;
+        let open = lms.meeting(&lms.create("record=true&multiUserWhiteboardEnabled=true").await);
+        lms.end().await;
+        let id = lms.create(&format!("record=true&multiUserWhiteboardEnabled=true&{parameter}")).await;
+        assert_eq!(exposure(&lms.meeting(&id)), expected, "{parameter}");
+
+        // As version 0.6 has opened it.
+        let patch = MeetingPatch {
+            permissions: [(Permission::Camera, true), (Permission::Draw, true)].into(),
+            breakout_permissions: Some(open.breakout_permissions),
+            private_chat: Some(open.private_chat),
+            recording: Some(open.recording.clone()),
+            ..MeetingPatch::default()
+        };
+        lms.propose(Command::UpdateMeeting { meeting: id.parse().unwrap(), patch: patch.into(), expected: None }).await;
+        lms.start_recording(&lms.enter(TEACHER).await).await;
+        assert_eq!(exposure(&lms.meeting(&id)), [true; 5]);
+        lms.propose(Command::SetClusterVersion { version: 7 }).await;
+        assert_eq!(exposure(&lms.meeting(&id)), expected, "{parameter}");
+        assert_eq!(lms.state().all_recordings().next().unwrap().chat, expected[4], "{parameter}");
+    }
 }
 
 #[tokio::test]
@@ -56,11 +96,7 @@ async fn a_limit_on_the_chat_covers_all_free_text() {
 
 #[tokio::test]
 async fn an_older_cluster_turns_questions_off_with_the_chat() {
-    let mut lms = Platform::new().await;
-    lms.world().directory.restore(Arc::default());
-    lms.world().register_node(NodeId::new(1), "127.0.0.1:4500", Node::version_of("test", FORMAT)).await;
-    lms.world().directory.propose(None, Command::SetClusterVersion { version: 5 }).await.unwrap();
-    lms.use_new_key("campus_123", "moodle").await;
+    let lms = Platform::of_version(5).await;
     let meeting = lms.meeting(&lms.create("lockSettingsDisablePublicChat=true").await);
     assert!(meeting.features.questions_disabled && !meeting.denied.contains(&Permission::Ask));
 }
@@ -120,7 +156,7 @@ async fn the_guest_policy_spares_only_moderators_and_declared_members() {
             }
             let record = lms.participant(&lms.arrive(&who).await);
             assert_eq!(record.status == ParticipantStatus::Waiting, policy == "ASK_MODERATOR" && !is_exempt, "{who}");
-            assert_eq!(record.is_unverified(), role == "VIEWER&guest=true");
+            assert_eq!(record.is_unverified(), role.starts_with("VIEWER"), "{who}");
         }
         lms.end().await;
     }
@@ -129,6 +165,7 @@ async fn the_guest_policy_spares_only_moderators_and_declared_members() {
 #[tokio::test]
 async fn with_always_accept_auth_only_guests_wait() {
     let lms = Platform::new().await;
+    lms.trust_user_ids(true).await;
     lms.create("guestPolicy=ALWAYS_ACCEPT_AUTH").await;
     assert_eq!(lms.participant(&lms.arrive(STUDENT).await).status, ParticipantStatus::Joining);
     let guest = lms.arrive("fullName=Kim&role=VIEWER&userID=9&guest=true").await;
@@ -166,6 +203,7 @@ async fn the_page_gets_the_language_of_the_platform() {
 async fn the_school_policy_overrides_the_platform() {
     let lms = Platform::new().await;
     lms.choose_policy("school").await;
+    lms.trust_user_ids(true).await;
     let id = lms.create("record=true&lockSettingsDisablePrivateChat=false&guestPolicy=ALWAYS_ACCEPT").await;
     assert_eq!(lms.meeting(&id).private_chat, PrivateChat::Hosts);
     assert_eq!(lms.participant(&lms.arrive(TEACHER).await).role, Role::Host);

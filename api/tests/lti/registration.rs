@@ -46,7 +46,7 @@ async fn a_link_registers_one_platform_and_gives_nothing_else() {
     let (authorisation, tool) = campus.lms.behaviour.lock().registered.pop().unwrap();
     assert_eq!((&*authorisation, &tool["jwks_uri"]), ("Bearer once", &json!("https://example.org/video/lti/keys")));
     let in_any_deployment =
-        merged(claims("ada", "institution/person#Instructor", "a"), &json!({lti("deployment_id"): "77"}));
+        merged(claims("ada", "membership/Instructor#Lecturer", "a"), &json!({lti("deployment_id"): "77"}));
     assert_eq!(campus.lms.enter(&campus.world, &in_any_deployment).await.status, 200);
     assert_refused(&campus.open(&link).await, 403, "was used");
     assert_refused(&campus.open(&campus.link("other").await).await, 409, "another application");

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{Participant, Role};
+use plenary_directory::model::{LtiRole, Participant, Platform, Role};
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use super::platform::{LEARNER, MockPlatform, claims, lti, merged, text};
 use super::{Campus, TENANT, ada, assert_refused, ben};
 use crate::support::Answer;
+use crate::support::campus::as_admin;
 use crate::support::recorder::Recorder;
 
 /// Somebody who has followed their join link.
@@ -97,6 +99,49 @@ async fn only_an_instructor_of_the_course_opens_the_meeting_and_hosts() {
     campus.act(&host, "POST", "end", json!({})).await;
     assert_eq!(campus.room(&learner).await["is_running"], false);
     assert_ne!(campus.join(&instructor).await.record.meeting, attendee.meeting);
+}
+
+/// Whether somebody who has only a role in the institution gets the instructor's page.
+async fn visitor_hosts(campus: &Campus, role: &str) -> bool {
+    let page = campus.page(&claims("otto", &format!("institution/person#{role}"), "algebra")).await;
+    campus.room(&page).await["is_instructor"] == true
+}
+
+#[tokio::test]
+async fn an_instructor_of_the_institution_hosts_only_on_open_edx_or_by_choice() {
+    let campus = Campus::new().await;
+    assert!(!visitor_hosts(&campus, "Instructor").await && !visitor_hosts(&campus, "Faculty").await);
+    let mut open_edx = campus.lms.registration("lms");
+    open_edx["lti"]["authorization_url"] = json!("https://lms.example.org/api/lti_consumer/v1/launch/");
+    campus.register(TENANT, &open_edx).await;
+    assert!(visitor_hosts(&campus, "Instructor").await && !visitor_hosts(&campus, "Student").await);
+    let mut chosen = campus.lms.registration("lms");
+    chosen["lti"]["host_roles"] = json!(["instructor", "institution_instructor"]);
+    // A replacement keeps the choice.
+    for registration in [chosen, campus.lms.registration("lms")] {
+        campus.register(TENANT, &registration).await;
+        assert!(visitor_hosts(&campus, "Instructor").await);
+    }
+}
+
+#[tokio::test]
+async fn the_default_of_version_6_makes_no_visitor_a_host_until_an_administrator_decides() {
+    let campus = Campus::new().await;
+    let directory = &campus.world.directory;
+    let mut key = directory.read_local().platform_keys().next().unwrap().clone();
+    directory.propose(None, Command::RevokeKey { tenant: key.tenant.clone(), key: key.id }).await.unwrap();
+    let Some(Platform::Lti(registration)) = &mut key.platform else { panic!("{key:?}") };
+    registration.host_roles.push(LtiRole::InstitutionInstructor);
+    directory.propose(None, Command::CreateKey(key.into())).await.unwrap();
+    assert!(!visitor_hosts(&campus, "Instructor").await);
+    // A replacement decides nothing.
+    let replacement = as_admin(&campus.world, "POST", "keys", campus.lms.registration("lms")).await;
+    assert_eq!((&replacement["needs_decision"], visitor_hosts(&campus, "Instructor").await), (&json!(true), false));
+    let path = format!("keys/{}", replacement["id"].as_str().unwrap());
+    for (roles, hosts) in [(json!(["instructor", "institution_instructor"]), true), (json!(["instructor"]), false)] {
+        let key = as_admin(&campus.world, "PATCH", &path, json!({"lti": {"host_roles": roles}})).await;
+        assert_eq!((&key["needs_decision"], visitor_hosts(&campus, "Instructor").await), (&Value::Null, hosts));
+    }
 }
 
 #[tokio::test]

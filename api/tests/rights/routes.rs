@@ -285,6 +285,10 @@ impl Target {
             ("delete", "/api/livekit/keys/{key_id}") => {
                 target.id = text(&post("/api/livekit/keys", json!({"name": "Tutor"})).await.json()["data"]["id"]);
             }
+            ("patch", "/api/keys/{key_id}") => {
+                let key = json!({"name": "Rooms", "application": "rooms", "platform": "bigbluebutton"});
+                target.id = text(&post("/api/keys", key).await.json()["data"]["id"]);
+            }
             ("delete", "/api/keys/{key_id}") => {
                 let key = post("/api/keys", json!({"name": "Timetable", "user_id": "timetable"})).await.json();
                 target.id = text(&key["data"]["id"]);
@@ -468,6 +472,7 @@ fn body(scene: &Scene, target: &Target, method: &str, path: &str) -> (&'static s
         ("patch", "{participant_id}") => json!({"name": "Somebody else"}),
         ("post", "webhooks") => json!({"url": "https://app.example/"}),
         ("patch", "{webhook_id}") => json!({"description": "Timetable"}),
+        ("patch", "{key_id}") => json!({"trust_user_ids": true}),
         ("post", "keys" | "guest") => json!({"name": "somebody"}),
         ("post", "login") => json!({"email": address(scene), "password": PASSWORD}),
         ("post", "password") => json!({"old_password": PASSWORD, "new_password": "another one"}),

@@ -9,8 +9,10 @@ pub enum Platform {
     /// The shared secret is encrypted instead of hashed, because nodes compute checksums with it.
     BigBlueButton {
         sealed_secret: Vec<u8>,
-        /// The platform also sends a `userID` for people whom it does not know.
+        /// The platform may also send a `userID` for people whom it does not know.
         doubts_user_ids: bool,
+        /// An administrator has said that it doesn't. A secret of version 0.6 can have neither.
+        trusts_user_ids: bool,
         /// Its links to published recordings don't expire, even if the policy forbids public links.
         has_lasting_links: bool,
     },
@@ -18,10 +20,19 @@ pub enum Platform {
 }
 
 impl Platform {
-    /// Whether an administrator has said that this platform's `userID` does not prove a sign-in.
+    /// Whether an administrator has said that everyone with a `userID` from this platform is known there.
     #[must_use]
-    pub const fn doubts_user_ids(&self) -> bool {
-        matches!(self, Self::BigBlueButton { doubts_user_ids: true, .. })
+    pub const fn trusts_user_ids(&self) -> bool {
+        matches!(self, Self::BigBlueButton { trusts_user_ids: true, .. })
+    }
+
+    /// Whether the key has a default of version 0.6 that no longer applies unless an administrator chooses it.
+    #[must_use]
+    pub fn needs_decision(&self) -> bool {
+        match self {
+            Self::BigBlueButton { doubts_user_ids, trusts_user_ids, .. } => !doubts_user_ids && !trusts_user_ids,
+            Self::Lti(registration) => registration.has_unconfirmed_role(),
+        }
     }
 
     #[must_use]
@@ -41,11 +52,46 @@ pub struct LtiRegistration {
     /// The roles that host. Absent in registrations of version 0.5, in which only `membership#Instructor` does.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub host_roles: Vec<LtiRole>,
+    /// An administrator has chosen both of [`Self::FORMER_DEFAULT`].
+    #[serde(skip)]
+    pub has_confirmed_roles: bool,
 }
 
 impl LtiRegistration {
     /// In `deployment_ids`, this accepts every deployment of the client id.
     pub const ANY_DEPLOYMENT: &str = "*";
+
+    /// Version 0.6 stored these roles without asking.
+    const FORMER_DEFAULT: [LtiRole; 2] = [LtiRole::Instructor, LtiRole::InstitutionInstructor];
+
+    /// With the roles that an administrator has chosen.
+    #[must_use]
+    pub fn with_host_roles(self, host_roles: Vec<LtiRole>) -> Self {
+        let has_confirmed_roles = Self::FORMER_DEFAULT.iter().all(|role| host_roles.contains(role));
+        Self { host_roles, has_confirmed_roles, ..self }
+    }
+
+    /// Whether a user with this role hosts.
+    #[must_use]
+    pub fn hosts(&self, role: LtiRole) -> bool {
+        let is_listed = self.host_roles.contains(&role);
+        if role != LtiRole::InstitutionInstructor {
+            return is_listed;
+        }
+        is_listed && !self.has_unconfirmed_role() || self.is_open_edx() && self.hosts(LtiRole::Instructor)
+    }
+
+    fn has_unconfirmed_role(&self) -> bool {
+        Self::FORMER_DEFAULT.iter().all(|role| self.host_roles.contains(role))
+            && !self.has_confirmed_roles
+            && !self.is_open_edx()
+    }
+
+    /// Until April 2026, Open edX gave a course's instructors only the institution's role, and did not name itself in a
+    /// launch. Its endpoints have a fixed path.
+    fn is_open_edx(&self) -> bool {
+        self.authorization_url.contains("/api/lti_consumer/")
+    }
 
     /// Whether the platform has yet to register itself.
     #[must_use]

@@ -48,6 +48,7 @@ export interface Routes {
   "GET api/keys": ListedApiKey[] & { next_cursor?: string };
   "POST api/keys": CreatedApiKey;
   "DELETE api/keys/{}": null;
+  "PATCH api/keys/{}": ApiKey;
   "GET api/livekit/keys": LiveKitKey[];
   "POST api/livekit/keys": CreatedLiveKitKey;
   "DELETE api/livekit/keys/{}": null;
@@ -345,6 +346,7 @@ export interface ApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
   /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
@@ -587,6 +589,7 @@ export interface CreatedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
   /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
@@ -1310,6 +1313,7 @@ export interface ListedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
   /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */

@@ -1,6 +1,6 @@
 //! Reads the roles in a launch (LTI Core 1.3 §A.2), also in the deprecated forms of LTI 1.1.
 
-use plenary_directory::model::LtiRole;
+use plenary_directory::model::{LtiRegistration, LtiRole};
 
 const VOCABULARY: &str = "http://purl.imsglobal.org/vocab/lis/v2/";
 
@@ -50,13 +50,13 @@ fn kind(role: (Scope, &str, &str)) -> Option<LtiRole> {
 }
 
 /// A role in the course outranks those in the institution: on Canvas, somebody who teaches one course can learn in another.
-pub(super) fn is_host(sent: &[String], hosts: &[LtiRole]) -> bool {
-    if hosts.is_empty() {
+pub(super) fn is_host(sent: &[String], registration: &LtiRegistration) -> bool {
+    if registration.host_roles.is_empty() {
         return sent.iter().any(|role| role == RELEASED_HOST);
     }
     let roles = || sent.iter().filter_map(|role| parse(role));
     let scope = if roles().any(|role| role.0 == Scope::Course) { Scope::Course } else { Scope::Institution };
-    roles().filter(|role| role.0 == scope).filter_map(kind).any(|role| hosts.contains(&role))
+    roles().filter(|role| role.0 == scope).filter_map(kind).any(|role| registration.hosts(role))
 }
 
 /// A role as people who wait are shown it, so that they can tell their administrator.
@@ -99,7 +99,8 @@ mod tests {
 
     #[test]
     fn the_course_outranks_the_institution_and_old_registrations_get_no_new_hosts() {
-        let hosts = [LtiRole::Instructor, LtiRole::InstitutionInstructor];
+        let old = LtiRegistration::default();
+        let new = old.clone().with_host_roles(vec![LtiRole::Instructor, LtiRole::InstitutionInstructor]);
         for (sent, now, before) in [
             (&["…membership#Instructor", "…membership#Learner"][..], true, true),
             (&["Instructor"], true, false),
@@ -109,7 +110,7 @@ mod tests {
             (&[], false, false),
         ] {
             let sent: Vec<String> = sent.iter().copied().map(full).collect();
-            assert_eq!([is_host(&sent, &hosts), is_host(&sent, &[])], [now, before], "{sent:?}");
+            assert_eq!([is_host(&sent, &new), is_host(&sent, &old)], [now, before], "{sent:?}");
         }
     }
 }

@@ -7,7 +7,7 @@ use serde::Serialize;
 use url::Url;
 
 use crate::app::App;
-use crate::http::fields::{Fields, Protective};
+use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
 
 /// Canvas has a deployment for each account or course that installs a tool.
@@ -21,10 +21,6 @@ const HOST_ROLES: [(&str, LtiRole); 6] = [
     ("institution_instructor", LtiRole::InstitutionInstructor),
     ("institution_administrator", LtiRole::InstitutionAdministrator),
 ];
-
-/// Older versions of Open edX send only roles in the institution. Newer ones make learners who moderate a forum teaching
-/// assistants.
-const DEFAULT_HOSTS: [LtiRole; 2] = [LtiRole::Instructor, LtiRole::InstitutionInstructor];
 
 /// The protocol of a learning platform.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -48,7 +44,7 @@ pub(super) struct Application {
     pub(super) user: UserId,
     pub(super) platform: Option<PlatformName>,
     pub(super) lti: Option<LtiRegistration>,
-    pub(super) doubts_user_ids: bool,
+    pub(super) trusts_user_ids: bool,
     pub(super) has_lasting_links: bool,
 }
 
@@ -62,13 +58,7 @@ impl Application {
         );
         fields.about("platform", "Makes this the key of a learning platform, which the REST API does not accept.");
         fields.about("lti", "The platform's details, if `platform` is `lti`.");
-        fields.about(
-            "trust_user_ids",
-            "Whether everyone with a `userID` is known to a `bigbluebutton` platform, and so skips the waiting \
-             room. If not, only moderators and viewers with `guest=false` do. Default: true.",
-        );
-        let doubts_user_ids =
-            fields.protective(Protective::when("trust_user_ids", false), Fields::boolean) == Some(false);
+        let trust_user_ids = read_trust(fields);
         fields.about(
             "lasting_links",
             "Whether a `bigbluebutton` platform's links to published recordings keep playing, even if the policy \
@@ -89,12 +79,13 @@ impl Application {
             ("application", "a platform's key needs `application`, such as `moodle`")
         } else if lti.is_some() != (platform == Some(PlatformName::Lti)) {
             ("lti", "send `lti` if, and only if, `platform` is `lti`")
-        } else if doubts_user_ids && platform != Some(PlatformName::BigBlueButton) {
+        } else if trust_user_ids.is_some() && platform != Some(PlatformName::BigBlueButton) {
             ("trust_user_ids", "`trust_user_ids` applies only if `platform` is `bigbluebutton`")
         } else if has_lasting_links && platform != Some(PlatformName::BigBlueButton) {
             ("lasting_links", "`lasting_links` applies only if `platform` is `bigbluebutton`")
         } else {
-            return Some(Self { user: application?, platform, lti: lti.flatten(), doubts_user_ids, has_lasting_links });
+            let trusts_user_ids = trust_user_ids == Some(true);
+            return Some(Self { user: application?, platform, lti: lti.flatten(), trusts_user_ids, has_lasting_links });
         };
         fields.add_error(field, "not_allowed", message);
         None
@@ -125,7 +116,8 @@ impl Application {
         } else if lti.host_roles.is_empty() {
             // A replacement must not make new hosts.
             let earlier = state.keys_of(tenant, &self.user).filter_map(ApiKey::lti).last();
-            lti.host_roles = earlier.map_or_else(|| DEFAULT_HOSTS.to_vec(), |earlier| earlier.host_roles.clone());
+            lti.host_roles = earlier.map_or_else(|| vec![LtiRole::Instructor], |earlier| earlier.host_roles.clone());
+            lti.has_confirmed_roles = earlier.is_some_and(|earlier| earlier.has_confirmed_roles);
         }
         if lti.is_pending() {
             return Ok(());
@@ -141,24 +133,36 @@ impl Application {
     }
 }
 
-fn read_registration(fields: &mut Fields<'_>) -> Option<LtiRegistration> {
+pub(super) fn read_trust(fields: &mut Fields<'_>) -> Option<bool> {
+    fields.about(
+        "trust_user_ids",
+        "Whether everyone with a `userID` is known to a `bigbluebutton` platform, as in Moodle and Canvas, and so skips \
+         the waiting room. If not, only moderators and viewers with `guest=false` do. Default: false.",
+    );
+    fields.boolean("trust_user_ids")
+}
+
+pub(super) fn read_host_roles(fields: &mut Fields<'_>) -> Option<Vec<LtiRole>> {
     fields.about(
         "host_roles",
-        "The roles that host. Default: those of the application's latest registration, or else `instructor` and \
-         `institution_instructor`.",
-    );
-    fields.about(
-        "dynamic",
-        "The platform registers itself, so the other details are left out. `key` is then the URL to enter there. It \
-         works once, for a day.",
+        "The roles that host. Default: those of the application's latest registration, or else `instructor`.",
     );
     let host_roles = fields.choices("host_roles", &HOST_ROLES);
     if host_roles.as_ref().is_some_and(Vec::is_empty) {
         fields.add_error("host_roles", "out_of_range", "`host_roles` needs a role, or nobody could start a meeting");
     }
-    let (host_roles, is_dynamic) = (host_roles.unwrap_or_default(), fields.boolean("dynamic") == Some(true));
-    if is_dynamic {
-        return Some(LtiRegistration { host_roles, ..LtiRegistration::default() });
+    host_roles
+}
+
+fn read_registration(fields: &mut Fields<'_>) -> Option<LtiRegistration> {
+    fields.about(
+        "dynamic",
+        "The platform registers itself, so the other details are left out. `key` is then the URL to enter there. It \
+         works once, for a day.",
+    );
+    let pending = LtiRegistration::default().with_host_roles(read_host_roles(fields).unwrap_or_default());
+    if fields.boolean("dynamic") == Some(true) {
+        return Some(pending);
     }
     fields.about("issuer", "The platform's id, exactly as in the claim `iss`.");
     fields.about("client_id", "The id that the platform has given to Plenary.");
@@ -187,6 +191,6 @@ fn read_registration(fields: &mut Fields<'_>) -> Option<LtiRegistration> {
         client_id: client_id?,
         authorization_url: authorization_url?,
         jwks_url: jwks_url?,
-        host_roles,
+        ..pending
     })
 }

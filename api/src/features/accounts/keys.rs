@@ -76,8 +76,11 @@ pub(crate) async fn create(
             Some(PlatformName::BigBlueButton) => {
                 let secret = shared_secret()?;
                 let sealed_secret = app.signing_secrets.protect_platform(id, &secret);
-                let Application { doubts_user_ids, has_lasting_links, .. } = application;
-                (Some(Platform::BigBlueButton { sealed_secret, doubts_user_ids, has_lasting_links }), secret)
+                let Application { trusts_user_ids, has_lasting_links, .. } = application;
+                let doubts_user_ids = !trusts_user_ids;
+                let stored =
+                    Platform::BigBlueButton { sealed_secret, doubts_user_ids, trusts_user_ids, has_lasting_links };
+                (Some(stored), secret)
             }
             Some(PlatformName::Lti) => {
                 let is_pending = application.lti.as_ref().is_some_and(LtiRegistration::is_pending);

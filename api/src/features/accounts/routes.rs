@@ -3,7 +3,7 @@
 use plenary_directory::model::{KeyId, UserId};
 
 use super::view::AccountView;
-use super::{guest, import, invitations, keys, people, sign_in, users};
+use super::{guest, import, invitations, keys, people, platform_trust, sign_in, users};
 use crate::app::App;
 use crate::auth::Action;
 use crate::http::caller::Admin;
@@ -46,6 +46,9 @@ pub(crate) fn endpoints(guest_tokens: bool) -> Vec<Endpoint> {
         Endpoint::get(KEYS, "List API keys", Access::Admin, keys::list)
             .query(Page::<KeyId>::read_or_all)
             .description(PAGINATION_DESCRIPTION),
+        Endpoint::patch("/api/keys/{key_id}", "Change whom a platform trusts", Access::Admin, platform_trust::update)
+            .body(platform_trust::read_body)
+            .description("For the key of a learning platform. It applies to later joins and launches."),
         Endpoint::delete("/api/keys/{key_id}", "Revoke an API key", Access::Admin, keys::revoke),
         Endpoint::post("/api/auth/password", "Change my password", Access::User, sign_in::change_password)
             .body(sign_in::read_passwords)

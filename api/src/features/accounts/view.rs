@@ -49,12 +49,16 @@ pub(crate) struct ApiKeyView {
     platform: Option<PlatformName>,
     #[serde(skip_serializing_if = "Option::is_none")]
     lti: Option<LtiRegistration>,
-    /// Present, and false, if a `userID` from this platform does not let its user skip the waiting room.
+    /// Present for a `bigbluebutton` platform: whether a `userID` lets its user skip the waiting room.
     #[serde(skip_serializing_if = "Option::is_none")]
     trust_user_ids: Option<bool>,
     /// Present, and true, if this platform's links to recordings don't expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     lasting_links: Option<bool>,
+    /// Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or
+    /// `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    needs_decision: Option<bool>,
 }
 
 impl ApiKeyView {
@@ -62,7 +66,7 @@ impl ApiKeyView {
         let ApiKey { id, name, user, user_type, created_at, expires_at, created_by, .. } = key.clone();
         let (application, platform) =
             (user.integration_name().map(str::to_owned), key.platform.as_ref().map(Into::into));
-        let trust_user_ids = key.platform.as_ref().is_some_and(Platform::doubts_user_ids).then_some(false);
+        let trust_user_ids = key.platform.as_ref().filter(|_| key.lti().is_none()).map(Platform::trusts_user_ids);
         Self {
             id,
             name,
@@ -76,6 +80,7 @@ impl ApiKeyView {
             lti: key.lti().cloned(),
             trust_user_ids,
             lasting_links: key.platform.as_ref().is_some_and(Platform::has_lasting_links).then_some(true),
+            needs_decision: key.platform.as_ref().is_some_and(Platform::needs_decision).then_some(true),
         }
     }
 }

@@ -44,7 +44,8 @@ const NEWER_SETTINGS_SINCE: u8 = 6;
 /// An empty room is kept for at most a week, because it takes memory and counts as a running meeting.
 const EMPTY_MINUTES_MAX: u32 = 7 * 24 * 60;
 
-/// The switches that Plenary has no setting for, each with the value at which hosts are told.
+/// The switches that Plenary has no setting for, each with the value at which hosts are told. Those that hide
+/// something turn it off instead ([`RoomSettings::protect`]).
 const UNSUPPORTED: [(&str, bool); 8] = [
     ("webcamsOnlyForModerator", true),
     ("lockSettingsHideViewersCursor", true),
@@ -140,6 +141,8 @@ fn opening(call: &Call) -> Result<Opening, Failure> {
     apply_recording(call, &mut opening)?;
     disable_features(call, &mut opening)?;
     report_unsupported(call, &mut opening.settings)?;
+    let NewMeeting { denied, breakout_permissions, private_chat, recording, .. } = &mut opening.meeting;
+    opening.settings.protect(denied, breakout_permissions, private_chat, recording);
     Ok(opening)
 }
 
@@ -176,12 +179,14 @@ fn room_settings(call: &Call, meeting: &NewMeeting) -> Result<RoomSettings, Fail
         let minutes = call.limit(name).ok().flatten().filter(|_| is_stored);
         minutes.unwrap_or(0).min(EMPTY_MINUTES_MAX)
     };
+    let can_start_recording =
+        call.flag("allowStartStopRecording")? != Some(false) || call.is_on("autoStartRecording")?;
     let now = call.app.services.clock.now();
     Ok(RoomSettings {
         attendee_password,
         moderator_password,
         guest_policy,
-        forbids_recording: !call.is_on("record")?,
+        forbids_recording: !call.is_on("record")? || !can_start_recording,
         return_url: call.return_url(),
         welcome: message(call.text("bannerText"), "welcome"),
         host_message: message(None, "moderatorOnlyMessage"),

@@ -56,8 +56,8 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     let (role, guest, user) = (role(call, settings)?, call.flag("guest")?, call.text("userID"));
     // As in BigBlueButton, an absent `guest` exempts nobody. Canvas's and Greenlight's waiting rooms rely on that.
     let is_exempt = role.can_moderate() || guest == Some(false);
-    let is_doubted = call.integration.key.platform.as_ref().is_some_and(Platform::doubts_user_ids);
-    let is_known = user.is_some_and(|id| !id.starts_with(UserId::GREENLIGHT_VISITOR)) && !is_doubted;
+    let is_trusted = call.integration.key.platform.as_ref().is_some_and(Platform::trusts_user_ids);
+    let is_known = is_trusted && user.is_some_and(|id| !id.starts_with(UserId::GREENLIGHT_VISITOR));
     let skips_waiting_room = match settings.guest_policy {
         _ if is_exempt => true,
         // This matters only if the tenant's policy or a host has turned on the waiting room.
@@ -68,9 +68,11 @@ fn link_request(call: &Call, settings: &RoomSettings) -> Result<LinkRequest, Fai
     let id = user.map_or_else(|| format!("{ANONYMOUS}{}", Uuid::new_v4().simple()), str::to_owned);
     let return_url = call.return_url().or_else(|| settings.return_url.clone());
     let source = match guest {
-        Some(_) if !is_exempt => NameSource::Guest,
-        None if !is_exempt && (is_doubted || user.is_some() && !is_known) => NameSource::Typed,
-        _ => NameSource::Application,
+        _ if role.can_moderate() => NameSource::Application,
+        Some(true) => NameSource::Guest,
+        Some(false) if user.is_some() => NameSource::Application,
+        None if is_known => NameSource::Application,
+        Some(false) | None => NameSource::Typed,
     };
     Ok(LinkRequest { skips_waiting_room, return_url, ..LinkRequest::new(id, name, source, role) })
 }

@@ -1,5 +1,5 @@
 //! The calls about recordings. A `recordID` is the id of the meeting, because Moodle stores it before anything is
-//! recorded. Listing reads no archive.
+//! recorded. So several recordings of a meeting are the playback formats of one entry. Listing reads no archive.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -29,7 +29,10 @@ const TITLES: [&str; 2] = ["bbb-recording-name", "name"];
 
 /// A recording of the caller's application that has ended and has not failed.
 struct Listed<'s> {
+    /// The longest of `parts`.
     recording: &'s Recording,
+    /// The recordings of the main room, oldest first.
+    parts: Vec<&'s Recording>,
     meeting: Cow<'s, Meeting>,
     origin: &'s PlatformMeeting,
     /// BigBlueButton's name for its status.
@@ -42,13 +45,15 @@ impl<'s> Listed<'s> {
         let origin =
             state.platform_meeting(id).filter(|one| one.tenant == key.tenant && one.application == key.user)?;
         let (recording, meeting) = (state.platform_recording(id)?, state.listed_meeting(id)?);
+        let parts: Vec<&Recording> = state.platform_recordings(id).collect();
         let state = match recording.status {
             RecordingStatus::Active | RecordingStatus::Paused | RecordingStatus::Failed => return None,
             RecordingStatus::Processing => "processing",
+            RecordingStatus::Ready if parts.iter().any(|one| one.status != RecordingStatus::Ready) => "processing",
             RecordingStatus::Ready if state.is_withheld(recording, &meeting) => "unpublished",
             RecordingStatus::Ready => "published",
         };
-        Some(Self { recording, meeting, origin, state })
+        Some(Self { recording, parts, meeting, origin, state })
     }
 
     /// The meeting's ended recordings, including those of breakout rooms. This one comes last, so that the platform can
@@ -75,22 +80,29 @@ impl<'s> Listed<'s> {
             && call.meta().all(|(name, value)| self.origin.metadata.contains(&(name, value.to_owned())))
     }
 
+    /// Moodle shows students only some types, and Canvas only formats with a length. Moodle and Greenlight find a format
+    /// by its type, so each part has its own.
+    fn format(&self, call: &Call, part: &Recording, number: usize, playback: Playback<'_>) -> Xml {
+        let is_main = part.id == self.recording.id;
+        let format = Xml::default()
+            .text("type", if is_main { "presentation".to_owned() } else { format!("part-{number}") })
+            .text("url", call.integration.playback_url(&call.app, &call.site, part, playback))
+            .text("length", part.recorded_ms().div_ceil(60_000).max(1));
+        let has_preview = is_main && part.video && self.state == "published";
+        if has_preview { format.preview(&preview_url(&call.app, &call.site, part, THUMBNAIL)) } else { format }
+    }
+
     fn xml(&self, call: &Call) -> Xml {
-        let Self { recording, meeting, origin, state } = self;
+        let Self { recording, parts, meeting, origin, state } = self;
         // Platforms ask for a new link each time a protected recording is played, and otherwise store the first.
         let is_protected = origin.is_protected || !allows_permanent_links(call);
         let playback = if is_protected { Playback::Temporary } else { Playback::Permanent };
-        // Moodle shows students only some types, and Canvas only formats with a length.
-        let format = Xml::default()
-            .text("type", "presentation")
-            .text("url", call.integration.playback_url(&call.app, &call.site, recording, playback))
-            .text("length", recording.recorded_ms().div_ceil(60_000).max(1));
-        let has_preview = recording.video && *state == "published";
-        let format = if has_preview {
-            format.preview(&preview_url(&call.app, &call.site, recording, THUMBNAIL))
-        } else {
-            format
-        };
+        let mut shown: Vec<(&Recording, usize)> = parts.iter().copied().zip(1..).collect();
+        shown.retain(|(one, _)| *state != "published" || !call.state.is_withheld(one, meeting));
+        // Some platforms take only the first.
+        shown.sort_by_key(|(one, _)| one.id != recording.id);
+        let formats = shown.into_iter().map(|(one, number)| self.format(call, one, number, playback));
+        let ends = parts.iter().map(|one| one.ended_at.unwrap_or(one.started_at));
         Xml::default()
             .text("recordID", meeting.id)
             .text("meetingID", &origin.room)
@@ -100,12 +112,12 @@ impl<'s> Listed<'s> {
             .text("published", *state == "published")
             .text("protected", is_protected)
             .text("state", state)
-            .text("startTime", recording.started_at.millis())
-            .text("endTime", recording.ended_at.unwrap_or(recording.started_at).millis())
+            .text("startTime", parts.iter().map(|one| one.started_at.millis()).min().unwrap_or_default())
+            .text("endTime", ends.max().unwrap_or_default().millis())
             .text("participants", meeting.peak_participants)
-            .text("size", recording.size)
+            .text("size", parts.iter().map(|one| one.size).sum::<u64>())
             .metadata(&origin.metadata)
-            .list("playback", "format", [format])
+            .list("playback", "format", formats)
     }
 }
 
@@ -175,7 +187,7 @@ pub(super) async fn publish(call: &Call) -> Result<Xml, Failure> {
     let access = if publishes { RecordingAccess::Play } else { RecordingAccess::Hosts };
     for listed in named(call)? {
         // Publishing again would end the downloads that a host has allowed.
-        let is_affected = |one: &&Recording| !publishes || one.id == listed.recording.id && listed.state != "published";
+        let is_affected = |one: &&Recording| !publishes || one.room.is_none() && listed.state != "published";
         let affected: Vec<&Recording> = listed.with_unlisted(call).into_iter().filter(is_affected).collect();
         for &Recording { meeting, id, .. } in affected {
             call.propose(meeting, Command::Share(ShareCommand::SetAccess { meeting, recording: id, access })).await?;

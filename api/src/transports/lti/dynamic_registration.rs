@@ -79,7 +79,7 @@ async fn carry_out(app: &App, client: ClientAddress, site: &Site, query: &str) -
         deployment_ids: vec![LtiRegistration::ANY_DEPLOYMENT.to_owned()],
         authorization_url,
         jwks_url,
-        host_roles: pending.host_roles.clone(),
+        ..pending.clone()
     };
     let command = Command::Integration(IntegrationCommand::Register { key: key.id, registration });
     let written = app.propose(integration.audit_context(), None, command).await.map_err(Problem::from);

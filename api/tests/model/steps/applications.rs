@@ -20,6 +20,9 @@ impl School {
         };
         self.application_key = self.by_operator("POST", "keys", body).await?;
         if platform.is_some() {
+            // The rules vouch for the platform's learners, and let them skip the waiting room.
+            let path = format!("keys/{}", text(&self.application_key["id"]));
+            self.by_operator("PATCH", &path, json!({"trust_user_ids": true})).await?;
             let call = signed(&SHA256, text(&self.application_key["key"]), "getMeetings", "");
             self.facts.issue(Person::Stranger, Secret::PlatformKey, &call);
         }

@@ -103,7 +103,8 @@ impl University {
         let administrator = university.administrator();
         let events = ["meeting.started", "meeting.ended", "recording.ready"];
         administrator.post("/api/webhooks", json!({"url": portal, "events": events})).await?;
-        let secret = json!({"name": "Moodle", "application": PLATFORM, "platform": "bigbluebutton"});
+        let secret =
+            json!({"name": "Moodle", "application": PLATFORM, "platform": "bigbluebutton", "trust_user_ids": true});
         university.platform.secret = text(&administrator.post("/api/keys", secret).await?, "key")?;
         let key = json!({"name": "Moodle's reports", "application": PLATFORM});
         university.platform.key = text(&administrator.post("/api/keys", key).await?, "key")?;

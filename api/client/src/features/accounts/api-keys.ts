@@ -1,7 +1,7 @@
 // The API keys of a tenant.
 import type { Page } from '../../paged-list';
 import type { Api } from '../../rest/api';
-import type { CreatedApiKey, ListedApiKey, LtiRegistration, LtiRole } from '../../rest/generated';
+import type { ApiKey, CreatedApiKey, ListedApiKey, LtiRegistration, LtiRole } from '../../rest/generated';
 import { type PageQuery, readPage } from '../../rest/lists';
 
 export interface ApiKeyDraft {
@@ -15,7 +15,7 @@ export interface ApiKeyDraft {
   application?: string | undefined;
   /** Makes the key a learning platform's BigBlueButton secret or LTI registration. Needs `application`. */
   platform?: 'bigbluebutton' | 'lti' | undefined;
-  /** For BigBlueButton. If false, only moderators and viewers with `guest=false` skip the waiting room. */
+  /** For BigBlueButton. Unless this is true, only moderators and viewers with `guest=false` skip the waiting room. */
   trust_user_ids?: boolean | undefined;
   /** For BigBlueButton. Its links to published recordings keep playing, even if the policy forbids public links. */
   lasting_links?: boolean | undefined;
@@ -35,6 +35,11 @@ export class ApiKeys {
   /** Returns the key with its secret, which can't be read later. */
   async create(draft: ApiKeyDraft): Promise<CreatedApiKey> {
     return this.api.request('POST', 'api/keys', draft);
+  }
+
+  /** Changes whom the key of a learning platform trusts. */
+  async update(key: string, trust: { trust_user_ids: boolean } | { lti: { host_roles: LtiRole[] } }): Promise<ApiKey> {
+    return this.api.request('PATCH', `api/keys/${encodeURIComponent(key)}`, trust);
   }
 
   async revoke(key: string): Promise<void> {

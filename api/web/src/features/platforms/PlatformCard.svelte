@@ -1,6 +1,6 @@
 <script lang="ts">
   // The learning platforms that use one protocol, and the URLs that they need. Each platform is an API key.
-  import { type Api, type ApiKeyDraft, ApiKeys } from '@plenary/client';
+  import { type Api, type ApiKeyDraft, ApiKeys, type ListedApiKey } from '@plenary/client';
 
   import NewSecret from '../../portal/administration/NewSecret.svelte';
   import Card from '../../portal/Card.svelte';
@@ -28,6 +28,21 @@
   const keys = $derived(apiKeyList(client, platform));
 
   const roleName = (role: string): string => (words.lti.roles as Partial<Record<string, string>>)[role] ?? role;
+
+  function hostRoles({ lti, needs_decision }: ListedApiKey, hasInstitution = !needs_decision) {
+    return (lti?.host_roles ?? ['instructor']).filter((role) => hasInstitution || role !== 'institution_instructor');
+  }
+
+  function decide(key: ListedApiKey, answer: boolean): void {
+    void keys.requests.create(async () => {
+      await client.update(
+        key.id,
+        key.lti ? { lti: { host_roles: hostRoles(key, answer) } } : { trust_user_ids: answer },
+      );
+      await keys.list.reload();
+      keys.addButton?.focus();
+    });
+  }
 
   async function save(draft: ApiKeyDraft): Promise<void> {
     await keys.add(client.create(draft));
@@ -90,7 +105,31 @@
               ? words.lti.pending
               : [key.lti.issuer, key.lti.client_id, key.lti.deployment_ids.join(', ')].join(' · ')}
           </bdi>
-          <br /><span class="small-print">{(key.lti.host_roles ?? ['instructor']).map(roleName).join(' · ')}</span>
+          <br /><span class="small-print">{hostRoles(key).map(roleName).join(' · ')}</span>
+        {/if}
+        {#if key.needs_decision}
+          <div class="tight-stack" role="group" aria-labelledby="question-{key.id}">
+            <strong id="question-{key.id}">{words[platform].question}</strong>
+            {#if !key.lti}<span class="small-print">{words.bigbluebutton.trustHint}</span>{/if}
+            <div class="control-row">
+              <button
+                type="button"
+                class="button plain small"
+                data-testid="decide-yes"
+                onclick={() => decide(key, true)}
+              >
+                {words.yes}
+              </button>
+              <button
+                type="button"
+                class="button plain small"
+                data-testid="decide-no"
+                onclick={() => decide(key, false)}
+              >
+                {words.no}
+              </button>
+            </div>
+          </div>
         {/if}
       </td>
       <td><code class="break-anywhere">{key.application}</code></td>

@@ -15,11 +15,20 @@
   let { platform, onsave, oncancel }: Props = $props();
 
   let application = $state('');
-  let trustsUserIds = $state(true);
+  /** Whether each lets only the members of a course into its rooms. Elsewhere, any account has a user ID. */
+  const PRODUCTS = new Map([
+    ['Moodle', true],
+    ['Canvas', true],
+    ['Greenlight', false],
+    ['Nextcloud', false],
+  ]);
+  let product = $state('');
+  /** The checkbox overrides this, until another platform is chosen. */
+  let trustsUserIds = $derived(PRODUCTS.get(product) ?? false);
   let hasLastingLinks = $state(false);
   let isDynamic = $state(true);
   const ROLES = Object.keys(words.lti.roles) as (keyof typeof words.lti.roles)[];
-  let hosts = $state<typeof ROLES>(['instructor', 'institution_instructor']);
+  let hosts = $state<typeof ROLES>(['instructor']);
   /** Unless they were changed, the server chooses the roles, so that a replacement keeps its own. */
   let hasChosen = $state(false);
   const chosenHosts = $derived(hasChosen ? { host_roles: hosts } : {});
@@ -41,7 +50,7 @@
       platform,
       lti: platform !== 'lti' ? undefined : isDynamic ? { dynamic: true, ...chosenHosts } : registration(),
       lasting_links: hasLastingLinks || undefined,
-      trust_user_ids: trustsUserIds ? undefined : false,
+      trust_user_ids: trustsUserIds || undefined,
     });
 </script>
 
@@ -91,9 +100,23 @@
       {/each}
     </div>
   {:else}
-    <label class="control-label">
-      <input type="checkbox" data-testid="trust-user-ids" bind:checked={trustsUserIds} />{words.bigbluebutton.trust}
+    <label class="field">
+      <span>{words.bigbluebutton.product}</span>
+      <select required data-testid="bigbluebutton-product" bind:value={product}>
+        <option value="" disabled>{words.bigbluebutton.chooseProduct}</option>
+        {#each PRODUCTS.keys() as name (name)}<option value={name}>{name}</option>{/each}
+        <option value="other">{words.bigbluebutton.otherProduct}</option>
+      </select>
     </label>
+    <label class="control-label">
+      <input
+        type="checkbox"
+        aria-describedby="trust-hint"
+        data-testid="trust-user-ids"
+        bind:checked={trustsUserIds}
+      />{words.bigbluebutton.trust}
+    </label>
+    <p class="field-hint" id="trust-hint">{words.bigbluebutton.trustHint}</p>
     <label class="control-label">
       <input
         type="checkbox"

@@ -3,5 +3,6 @@ export const groups = { 'join_link.': 'Join links', 'embedding.': 'Embedding', '
 export const actions = {
   'join_link.create': 'Created a join link',
   'platform.register': 'Registered a learning platform',
+  'platform.update': 'Changed whom a learning platform trusts',
   'embedding.update': 'Changed the sites that may embed calls',
 };

@@ -6,6 +6,8 @@ export const integrationsText = translated('integrations', {
   intro: 'Start meetings from your learning platform, or show calls inside your own sites.',
   none: 'No platforms yet',
   add: 'Add platform',
+  yes: 'Yes',
+  no: 'No',
   bigbluebutton: {
     title: 'BigBlueButton API',
     intro: 'For Moodle, Canvas, Greenlight and Nextcloud. Enter this URL and a secret in their BigBlueButton settings.',
@@ -14,6 +16,11 @@ export const integrationsText = translated('integrations', {
     secret: (name: string) => `Shared secret for ${name}`,
     secretHint: "Copy this secret now. It won't be shown again.",
     trust: 'Viewers with a user ID skip the waiting room',
+    trustHint: 'Right for Moodle and Canvas. Wrong if strangers can get an account, as in Greenlight.',
+    question: 'Should viewers with a user ID skip the waiting room?',
+    product: 'Platform',
+    chooseProduct: 'Choose a platform',
+    otherProduct: 'Another platform',
     doubts: "A user ID doesn't skip the waiting room",
     lasting: 'Links to published recordings keep playing',
     lastingHint:
@@ -32,6 +39,7 @@ export const integrationsText = translated('integrations', {
     link: (name: string) => `Registration link for ${name}`,
     linkHint: 'Enter this link where the platform adds an LTI Advantage tool. It works once, for a day.',
     pending: "The platform hasn't used its link",
+    question: 'Should instructors of the institution host courses in which they have no role?',
     hosts: 'Who starts and hosts meetings',
     roles: {
       instructor: 'Instructors',

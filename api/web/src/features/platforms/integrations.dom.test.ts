@@ -1,4 +1,4 @@
-import { render, screen } from '@testing-library/svelte/pure';
+import { cleanup, render, screen } from '@testing-library/svelte/pure';
 import { beforeEach, expect, it } from 'vitest';
 
 import { click, fill, hasFocus, isGone, shows, showsAlert, textsOf, valueOf } from '../../testing/page';
@@ -20,9 +20,13 @@ it('shows the URLs before any platform exists, and lists no ordinary key', async
 });
 
 it('shows a new BigBlueButton secret until it is revoked', async () => {
-  const draft = { name: 'Moodle', application: 'moodle', platform: 'bigbluebutton' };
+  const draft = { name: 'Moodle', application: 'moodle', platform: 'bigbluebutton', trust_user_ids: true };
   await click('add-bigbluebutton');
-  await fill({ 'bigbluebutton-name': 'Moodle', 'bigbluebutton-application': 'moodle' });
+  await fill({
+    'bigbluebutton-name': 'Moodle',
+    'bigbluebutton-application': 'moodle',
+    'bigbluebutton-product': 'Moodle',
+  });
   server.respond('POST /api/keys', { ...KEY, ...draft, key: 'the secret' });
   server.respond('GET /api/keys', [{ ...KEY, ...draft }]);
   await click('save-bigbluebutton');
@@ -34,15 +38,45 @@ it('shows a new BigBlueButton secret until it is revoked', async () => {
   await isGone('secret');
 });
 
-it('can send all viewers of a BigBlueButton platform to the waiting room', async () => {
+it.each([
+  ['Canvas', [], true],
+  ['Canvas', ['trust-user-ids'], false],
+  ['Greenlight', [], false],
+  ['Nextcloud', [], false],
+  ['other', [], false],
+  ['other', ['trust-user-ids'], true],
+])('for %s, after clicks on %j, trusts user IDs: %s', async (product, clicks, trusts) => {
   await click('add-bigbluebutton');
-  await fill({ 'bigbluebutton-name': 'Rooms', 'bigbluebutton-application': 'rooms' });
-  const created = { ...KEY, id: 'key_2', platform: 'bigbluebutton', trust_user_ids: false };
+  await fill({ 'bigbluebutton-name': 'Rooms', 'bigbluebutton-application': 'rooms', 'bigbluebutton-product': product });
+  const created = { ...KEY, id: 'key_2', platform: 'bigbluebutton', trust_user_ids: trusts };
   server.respond('POST /api/keys', { ...created, key: 'the secret' });
   server.respond('GET /api/keys', [created]);
-  await click('trust-user-ids', 'lasting-links', 'save-bigbluebutton');
-  expect(await server.received('POST /api/keys')).toMatchObject({ trust_user_ids: false, lasting_links: true });
-  await screen.findByText("A user ID doesn't skip the waiting room");
+  await click(...clicks, 'lasting-links', 'save-bigbluebutton');
+  const draft = { name: 'Rooms', application: 'rooms', platform: 'bigbluebutton', lasting_links: true };
+  expect(await server.received('POST /api/keys')).toEqual({ ...draft, trust_user_ids: trusts || undefined });
+  await shows('bigbluebutton-keys', 'Script');
+  expect(screen.queryByText("A user ID doesn't skip the waiting room") === null).toBe(trusts);
+});
+
+const ROLES = ['instructor', 'teaching_assistant', 'institution_instructor'];
+
+it.each([
+  ['bigbluebutton', 'yes', { trust_user_ids: true }],
+  ['bigbluebutton', 'no', { trust_user_ids: false }],
+  ['lti', 'yes', { lti: { host_roles: ROLES } }],
+  ['lti', 'no', { lti: { host_roles: ROLES.slice(0, 2) } }],
+])('asks about an older %s key, and sends the answer %s', async (platform, answer, change) => {
+  cleanup();
+  const key = { ...KEY, platform, lti: platform === 'lti' ? { issuer: '', host_roles: ROLES } : undefined };
+  server.respond('GET /api/keys', [{ ...key, needs_decision: true }]);
+  render(Integrations, { session: signedIn() });
+  await shows(`${platform}-keys`, 'Should');
+  server.respond('PATCH /api/keys/key_1', key);
+  server.respond('GET /api/keys', [key]);
+  await click(`decide-${answer}`);
+  expect(await server.received('PATCH /api/keys/key_1')).toEqual(change);
+  await isGone('decide-yes');
+  await hasFocus(`add-${platform}`);
 });
 
 it('registers an LTI platform from pasted values, and shows no secret', async () => {
@@ -53,7 +87,7 @@ it('registers an LTI platform from pasted values, and shows no secret', async ()
     deployment_ids: ['1', '2:b'],
     authorization_url: `${issuer}/auth`,
     jwks_url: `${issuer}/keys`,
-    host_roles: ['instructor'],
+    host_roles: ['instructor', 'institution_instructor'],
   };
   const draft = { name: 'Open edX', application: 'edx', platform: 'lti', lti };
   await click('add-lti', 'lti-dynamic', 'lti-institution_instructor');

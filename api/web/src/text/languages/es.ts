@@ -1673,6 +1673,7 @@ export const portal: PortalTexts = {
       'key.revoke': 'Revocó una clave de API',
       'join_link.create': 'Creó un enlace de acceso',
       'platform.register': 'Registró una plataforma de aprendizaje',
+      'platform.update': 'Cambió en quién confía una plataforma de aprendizaje',
       'embedding.update': 'Cambió los sitios que pueden insertar llamadas',
       'livekit_key.create': 'Creó una clave de LiveKit',
       'livekit_key.revoke': 'Revocó una clave de LiveKit',
@@ -1956,6 +1957,8 @@ export const portal: PortalTexts = {
     intro: 'Inicie reuniones desde su plataforma educativa o muestre llamadas en sus propios sitios.',
     none: 'Aún no hay plataformas',
     add: 'Agregar plataforma',
+    yes: 'Sí',
+    no: 'No',
     bigbluebutton: {
       title: 'API de BigBlueButton',
       intro:
@@ -1965,6 +1968,11 @@ export const portal: PortalTexts = {
       secret: (name) => `Secreto compartido para ${name}`,
       secretHint: 'Copie este secreto ahora. No se volverá a mostrar.',
       trust: 'Los asistentes con ID de usuario omiten la sala de espera',
+      trustHint: 'Adecuado para Moodle y Canvas. No lo es si cualquiera puede obtener una cuenta, como en Greenlight.',
+      question: '¿Deben omitir la sala de espera los asistentes con ID de usuario?',
+      product: 'Plataforma',
+      chooseProduct: 'Elija una plataforma',
+      otherProduct: 'Otra plataforma',
       doubts: 'Un ID de usuario no omite la sala de espera',
       switching:
         'Tras el cambio, la plataforma ya no mostrará las grabaciones de su servidor de BigBlueButton anterior.',
@@ -1992,6 +2000,7 @@ export const portal: PortalTexts = {
         'Ingrese este enlace donde la plataforma agrega una herramienta LTI Advantage. Funciona una vez, durante un día.',
       pending: 'La plataforma no ha usado su enlace',
       hosts: 'Quién inicia y dirige las reuniones',
+      question: '¿Deben ser anfitriones los docentes de la institución en cursos en los que no tienen rol?',
       roles: {
         instructor: 'Docentes',
         teaching_assistant: 'Ayudantes',
@@ -3734,10 +3743,11 @@ export const live: LiveTexts = {
       record: 'grabar',
       recordingButton: 'ocultar el botón de grabación',
       recordingNotice: 'su propio aviso de grabación',
-      anonymousChat: 'ocultar los nombres en el chat grabado',
-      hiddenCameras: 'mostrar las cámaras de los asistentes solo a los anfitriones',
+      anonymousChat: 'ocultar los nombres en el chat grabado (en su lugar, el chat no se graba)',
+      hiddenCameras:
+        'mostrar las cámaras de los asistentes solo a los anfitriones (en su lugar, sus cámaras están apagadas)',
       cameraLimit: 'un límite de cámaras',
-      hiddenDrawings: 'ocultar los punteros o dibujos de los asistentes',
+      hiddenDrawings: 'ocultar los punteros o dibujos de los asistentes (en su lugar, no pueden dibujar)',
       endWithoutHost: 'terminar la reunión cuando no queda ningún anfitrión',
       endReport: 'un segundo aviso del final de la reunión',
       groups: 'sus propios grupos para las salas de grupos',

@@ -1697,6 +1697,7 @@ export const portal: PortalTexts = {
       'key.revoke': 'A révoqué une clé API',
       'join_link.create': 'A créé un lien d’accès',
       'platform.register': 'A inscrit une plateforme d’apprentissage',
+      'platform.update': 'A modifié à qui une plateforme d’apprentissage fait confiance',
       'embedding.update': 'A modifié les sites autorisés à intégrer des appels',
       'livekit_key.create': 'A créé une clé LiveKit',
       'livekit_key.revoke': 'A révoqué une clé LiveKit',
@@ -1979,6 +1980,8 @@ export const portal: PortalTexts = {
       'Lancez des réunions depuis votre plateforme d’apprentissage, ou affichez des appels dans vos propres sites.',
     none: 'Aucune plateforme pour le moment',
     add: 'Ajouter une plateforme',
+    yes: 'Oui',
+    no: 'Non',
     bigbluebutton: {
       title: 'API BigBlueButton',
       intro:
@@ -1988,6 +1991,12 @@ export const portal: PortalTexts = {
       secret: (name) => `Secret partagé pour ${name}`,
       secretHint: 'Copiez ce secret maintenant. Il ne sera plus affiché.',
       trust: 'Les participants ayant un identifiant ne passent pas par la salle d’attente',
+      trustHint:
+        'Convient à Moodle et Canvas. À éviter si des inconnus peuvent obtenir un compte, comme dans Greenlight.',
+      question: 'Les participants ayant un identifiant doivent-ils éviter la salle d’attente ?',
+      product: 'Plateforme',
+      chooseProduct: 'Choisissez une plateforme',
+      otherProduct: 'Autre plateforme',
       doubts: 'Un identifiant ne dispense pas de la salle d’attente',
       switching:
         'Après le changement, la plateforme n’affiche plus les enregistrements de son ancien serveur BigBlueButton.',
@@ -2015,6 +2024,7 @@ export const portal: PortalTexts = {
         'Saisissez ce lien là où la plateforme ajoute un outil LTI Advantage. Il fonctionne une fois, pendant un jour.',
       pending: 'La plateforme n’a pas utilisé son lien',
       hosts: 'Qui démarre et organise les réunions',
+      question: 'Les enseignants de l’établissement doivent-ils être hôtes des cours où ils n’ont aucun rôle ?',
       roles: {
         instructor: 'Enseignants',
         teaching_assistant: 'Assistants d’enseignement',
@@ -3785,10 +3795,10 @@ export const live: LiveTexts = {
       record: 'l’enregistrement',
       recordingButton: 'le masquage du bouton d’enregistrement',
       recordingNotice: 'son propre avis d’enregistrement',
-      anonymousChat: 'le masquage des noms dans le chat enregistré',
-      hiddenCameras: 'les caméras des participants visibles des seuls hôtes',
+      anonymousChat: 'le masquage des noms dans le chat enregistré (le chat n’est donc pas enregistré)',
+      hiddenCameras: 'les caméras des participants visibles des seuls hôtes (leurs caméras sont donc désactivées)',
       cameraLimit: 'une limite de caméras',
-      hiddenDrawings: 'le masquage des pointeurs ou des dessins des participants',
+      hiddenDrawings: 'le masquage des pointeurs ou des dessins des participants (ils ne peuvent donc pas dessiner)',
       endWithoutHost: 'la fin de la réunion en l’absence d’hôte',
       endReport: 'un second signalement de la fin de la réunion',
       groups: 'ses propres groupes pour les salles de sous-groupe',

@@ -183,6 +183,7 @@ impl Command {
                 HandoverCommand::Transfer { .. } | HandoverCommand::TransferAll { .. } | HandoverCommand::Link { .. },
             ) => changes_access(NONE),
             Self::Integration(IntegrationCommand::Link { .. }) => changes_access(&[Right::Host, Right::AdmitGuests]),
+            Self::Integration(IntegrationCommand::SetTrust { .. }) => changes_access(NONE),
             // Creating the pending key was the change of access.
             Self::Integration(
                 IntegrationCommand::SetOrigins { .. }

@@ -44,6 +44,13 @@ pub enum IntegrationCommand {
     AddLtiKey {
         sealed_key: Vec<u8>,
     },
+    /// Sets whom a platform's key trusts. Each value is ignored for a key of the other protocol.
+    SetTrust {
+        tenant: TenantId,
+        key: KeyId,
+        trusts_user_ids: bool,
+        host_roles: Vec<LtiRole>,
+    },
 }
 
 enum_layout!(IntegrationCommand {
@@ -51,12 +58,14 @@ enum_layout!(IntegrationCommand {
     1 since 5: SetOrigins { tenant, origins },
     2 since 6: Register { key, registration },
     3 since 6: AddLtiKey { sealed_key },
+    4 since 7: SetTrust { tenant, key, trusts_user_ids, host_roles },
 });
 enum_layout!(Platform {
-    0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids, has_lasting_links },
+    0 since 5: BigBlueButton { sealed_secret; since 6 doubts_user_ids, has_lasting_links; since 7 trusts_user_ids },
     1 since 5: Lti(registration),
 });
-struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url } since 6 { host_roles });
+struct_layout!(LtiRegistration { issuer, client_id, deployment_ids, authorization_url, jwks_url } since 6 { host_roles }
+    since 7 { has_confirmed_roles });
 enum_layout!(LtiRole {
     0 since 6: Instructor,
     1 since 6: TeachingAssistant,
@@ -71,7 +80,7 @@ impl FeatureCommand for IntegrationCommand {
     fn meeting(&self) -> Option<MeetingId> {
         match self {
             Self::Link { meeting, .. } => Some(*meeting),
-            Self::SetOrigins { .. } | Self::Register { .. } | Self::AddLtiKey { .. } => None,
+            Self::SetOrigins { .. } | Self::Register { .. } | Self::AddLtiKey { .. } | Self::SetTrust { .. } => None,
         }
     }
 
@@ -82,6 +91,7 @@ impl FeatureCommand for IntegrationCommand {
             Self::SetOrigins { .. } => Properties::audited("embedding.update"),
             Self::Register { .. } => Properties::audited("platform.register"),
             Self::AddLtiKey { .. } => Properties::default(),
+            Self::SetTrust { .. } => Properties::audited("platform.update"),
         }
     }
 
@@ -116,6 +126,18 @@ impl FeatureCommand for IntegrationCommand {
                 if state.lti_key().is_none() {
                     state.lti_keys.insert(LTI_KEY, sealed_key.clone());
                 }
+                Ok(Applied::Done)
+            }
+            Self::SetTrust { tenant, key, trusts_user_ids: is_trusted, host_roles } => {
+                let mut key =
+                    state.key(*key).filter(|key| key.tenant == *tenant).ok_or(Rejection::KeyNotFound)?.clone();
+                match key.platform.as_mut().ok_or(Rejection::KeyNotFound)? {
+                    Platform::BigBlueButton { doubts_user_ids, trusts_user_ids, .. } => {
+                        (*doubts_user_ids, *trusts_user_ids) = (!is_trusted, *is_trusted);
+                    }
+                    Platform::Lti(lti) => *lti = lti.clone().with_host_roles(host_roles.clone()),
+                }
+                state.put_key(key);
                 Ok(Applied::Done)
             }
         }

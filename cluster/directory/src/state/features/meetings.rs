@@ -163,7 +163,7 @@ impl State {
             self.close_breakouts(id);
         }
         if self.meeting(id).is_some_and(|record| !record.features.recording_enabled) {
-            self.abort_recordings(id, |_| true);
+            self.turn_off_recordings(id);
         }
         if self.is_encrypted(id) {
             self.end_live_captions(id);

@@ -267,6 +267,7 @@ impl State {
 
     pub(crate) fn set_cluster_version(&mut self, version: u8) -> Applied {
         let tracked_vacancies = self.cluster_version() >= 5;
+        let protected_platforms = self.cluster_version() >= 7;
         let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
         let (stored_links, tracked_idle_meetings) = (self.stores_links(), self.tracks_idle_meetings());
         self.cluster_version = self.cluster_version.max(version);
@@ -284,6 +285,9 @@ impl State {
         }
         if !kept_key_roles && self.keeps_key_roles() {
             self.recover_key_roles();
+        }
+        if !protected_platforms && self.cluster_version() >= 7 {
+            self.protect_platform_meetings();
         }
         self.withhold_audio();
         Applied::Done

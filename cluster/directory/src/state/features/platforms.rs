@@ -6,6 +6,7 @@
 
 pub(crate) mod callbacks;
 pub(crate) mod documents;
+mod privacy;
 mod rooms;
 
 use std::collections::BTreeMap;

@@ -133,6 +133,9 @@ impl State {
             }
             RecordingCommand::Resume { meeting, recording } => {
                 let running = self.running_recording(*meeting, *recording)?;
+                if self.meeting(*meeting).is_some_and(|record| !record.features.recording_enabled) {
+                    return Err(RecordingRejection::Disabled.into());
+                }
                 self.resume_recording(running);
                 Ok(Applied::Done)
             }
@@ -439,6 +442,22 @@ impl State {
             self.audit_automatic(&Command::Recording(RecordingCommand::Stop { meeting, recording }));
         }
         self.stop_recordings(meeting, is_selected);
+    }
+
+    /// Follows the switch that allows recording. As with a stop, a platform's recording only pauses.
+    pub(crate) fn turn_off_recordings(&mut self, meeting: MeetingId) {
+        let continues = self.cluster_version() >= 7 && self.room_settings(meeting).is_some();
+        self.abort_recordings(meeting, |room| room.is_some() || !continues);
+        for recording in self.running_recordings_of(meeting).cloned().collect::<Vec<Recording>>() {
+            self.pause_recording(recording, false);
+        }
+    }
+
+    /// The messages stay with the meeting. A hold keeps them in its recording.
+    pub(crate) fn remove_chat_from_recordings(&mut self, meeting: MeetingId) {
+        for recording in self.recordings(meeting).filter(|one| one.chat && !one.is_held).cloned().collect::<Vec<_>>() {
+            self.put_recording(Recording { chat: false, ..recording });
+        }
     }
 
     /// Stops the recordings of the selected rooms; `None` is the main room.

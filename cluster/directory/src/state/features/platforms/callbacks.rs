@@ -60,7 +60,10 @@ impl State {
         match self.platform_recording(meeting).map(|recording| recording.status) {
             None => self.callbacks.remove(&key),
             Some(status) => {
-                let due_at = (status == RecordingStatus::Ready).then_some(self.now);
+                // Greenlight stores the links that it finds when it is called.
+                let has_all = self.cluster_version() < 7
+                    || self.platform_recordings(meeting).all(|one| one.status == RecordingStatus::Ready);
+                let due_at = (status == RecordingStatus::Ready && has_all).then_some(self.now);
                 let queued_at = due_at.filter(|_| self.records_jobs());
                 self.callbacks.insert(key, Callback { due_at, queued_at, ..callback })
             }

@@ -132,13 +132,17 @@ impl State {
         self.room_settings(meeting).is_some() && self.meeting(meeting).is_some_and(|one| one.peak_participants == 0)
     }
 
-    /// The recording that a platform knows by the meeting's id. If the main room has several, because recording was
-    /// turned off in between, it is the longest that has not failed.
+    /// The recordings of the main room that have not failed, oldest first. There are several if one had to be stopped,
+    /// such as by a policy. A platform knows them all by the meeting's id.
+    pub fn platform_recordings(&self, meeting: MeetingId) -> impl Iterator<Item = &Recording> {
+        let all = self.platform_meeting(meeting).into_iter().flat_map(move |_| self.recordings(meeting));
+        all.filter(|one| one.room.is_none() && one.status != RecordingStatus::Failed)
+    }
+
+    /// The longest of those.
     #[must_use]
     pub fn platform_recording(&self, meeting: MeetingId) -> Option<&Recording> {
-        self.platform_meeting(meeting)?;
-        let main = self.recordings(meeting).filter(|one| one.room.is_none() && one.status != RecordingStatus::Failed);
-        main.max_by_key(|one| one.recorded_ms())
+        self.platform_recordings(meeting).max_by_key(|one| one.recorded_ms())
     }
 
     /// Follows a recording that was deleted, or whose status has changed.
