@@ -17,6 +17,7 @@ Request = tuple[str, str, str, dict[str, Any] | None]
 
 USERS = (
     *("ada", "cyd", "pia", "root", "root@hill", "pia@hill", "root@cape", "stu@cape", "root@dale"),
+    *("root@fen", "ada@glen", "bob@glen"),
     *(f"{name}@bay" for name in ("ada", "bob", "dan", "hal", "new", "root")),
 )
 PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg=="

@@ -34,10 +34,12 @@ from typing import Any
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
+from college import store_audit_archive, store_backstage, store_college
 from local_cluster import node as launcher
 from local_cluster.basics import until
 from local_cluster.results import scratch_folder
 from organisation import running_stream, store_organisation, store_replaced_keys
+from outside import OUTSIDE_SETTINGS
 from platforms import store_platforms
 from school import USERS, Refused, path_of, store_school
 from university import PROVIDER_SETTINGS, store_university
@@ -48,8 +50,8 @@ CASES = {"one-stopped": (1, signal.SIGTERM), "one-killed": (1, signal.SIGKILL), 
 NEW_CASES = {"one-stopped": "fünf Wörter schützen hier nichts", "three-killed": ""}
 # Over, Workshop, Webinar, Under another id, and the meetings in a personal room and in a platform's room.
 ARCHIVED = 6
-# The chat and attendance of Lessons and of Course, and all seven kinds of Seminar.
-SEGMENTS = 11
+# The chat and attendance of Lessons and of Course, all seven kinds of Seminar, and six of Optics.
+SEGMENTS = 17
 READY_WITHIN = 60.0
 FILL_SETTINGS = {
     "storage.archive_seconds": 1, "streaming.spare_cpu_percent": 0, "webhooks.private_networks": ["127.0.0.1/32"], **launcher.NO_LOAD_LIMITS,
@@ -189,6 +191,15 @@ def bootstrap(nodes: list[Node], settings: dict[str, Any]) -> None:
         node.start(*(["--init"] if node is nodes[0] else ["--join", "127.77.0.1:47110", "--token", nodes[0].command("token")]))
         node.until_ready()
     until("all nodes vote", lambda: all(len(node.status()["raft"]["voters"]) == len(nodes) for node in nodes), READY_WITHIN)
+
+
+def start(nodes: list[Node], settings: dict[str, Any]) -> None:
+    """Starts the nodes of an existing cluster."""
+    for node in nodes:
+        node.settings = settings
+        node.start()
+    for node in nodes:
+        node.until_ready()
 
 
 def metric(node: Node, name: str) -> float:
@@ -344,12 +355,19 @@ def after_restore(kept: dict[str, Any]) -> dict[str, Any]:
 
 def fill_case(nodes: list[Node], port: int, calls: contextlib.ExitStack) -> dict[str, Any]:
     """`port` is a local one that refuses connections. People stay in some meetings until `calls` is closed."""
-    bootstrap(nodes, FILL_SETTINGS)
+    bootstrap(nodes, FILL_SETTINGS | OUTSIDE_SETTINGS)
     requests = store_replaced_keys(nodes)
+    # It takes a minute, so only one case has it.
+    requests += store_audit_archive(nodes[0]) if len(nodes) == 1 else []
+    requests += store_college(nodes[-1])
+    # Without a mail server, all further emails stay in the outbox for ever.
+    for node in nodes:
+        node.stop()
+    start(nodes, FILL_SETTINGS)
     first, last, meetings = nodes[0], nodes[-1], store(nodes)
     workshop, content = store_workshop(last)
     requests += store_school(last, workshop) + store_organisation(last, workshop)
-    requests += store_platforms(last, port, calls) + store_university(last, calls)
+    requests += store_platforms(last, port, calls) + store_university(last, calls) + store_backstage(last, calls)
     # This comes last, because the encoder takes much CPU time.
     requests += running_stream(last, port, calls)
     kept = {"meetings": [*meetings, workshop], "content": content, "settings": PROVIDER_SETTINGS}
@@ -399,11 +417,7 @@ def play_recordings(node: Node, kept: dict[str, Any]) -> int:
 def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
     """Starts the nodes, and fails unless each gives the recorded responses."""
     began, lines = time.monotonic(), []
-    for node in nodes:
-        node.settings = CHECK_SETTINGS | kept.get("settings", {})
-        node.start()
-    for node in nodes:
-        node.until_ready()
+    start(nodes, CHECK_SETTINGS | kept.get("settings", {}))
     for node in nodes:
         now = api_responses(node, kept)
         for path, old in kept["answers"].items():
