@@ -121,6 +121,19 @@ async fn a_prepared_poll_that_was_only_tried_out_is_a_draft_again() {
 }
 
 #[tokio::test]
+async fn a_poll_for_a_date_never_opens_with_its_creation() {
+    let mut course = course(json!({})).await;
+    course.begin(&["host", "kim"]).await;
+    let mut new = json!({"question": "Exam", "options": ["a", "b"], "planned_for": DATE});
+    assert_eq!(course.host("POST", "/polls", new.clone()).await["status"], "draft");
+    new["status"] = json!("open");
+    assert_eq!(course.ask("host", "POST", "/polls", new.clone()).await.status, 400);
+    assert_eq!(course.get("kim", "/polls").await["polls"], json!([]));
+    new["planned_for"] = Value::Null;
+    assert_eq!(course.host("POST", "/polls", new).await["status"], "open");
+}
+
+#[tokio::test]
 async fn a_recorded_visit_is_no_preparation() {
     let mut course = course(json!({})).await;
     course.begin(&["host"]).await;

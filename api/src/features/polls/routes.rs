@@ -197,7 +197,10 @@ fn ruled(request: &ParticipantRequest, start: Option<Timestamp>) -> Option<Times
 
 /// Reads a new poll, and whether it opens immediately.
 fn read_new(fields: &mut Fields<'_>) -> Option<(PollContent, bool)> {
-    fields.about("status", "`open` (default), or `draft` for a poll that only hosts see.");
+    fields.about(
+        "status",
+        "`open`, or `draft` for a poll that only hosts see. The default is `open`, or `draft` with `planned_for`.",
+    );
     let patch = read_content(fields);
     let status = fields.choice("status", &[("draft", PollStatus::Draft), ("open", PollStatus::Open)]);
     let question = fields.require("question", patch.question.clone());
@@ -206,7 +209,11 @@ fn read_new(fields: &mut Fields<'_>) -> Option<(PollContent, bool)> {
     if content.kind == PollKind::Ranking && content.is_quiz() {
         fields.add_error("options", "invalid", "a ranking has no correct answer: leave out `correct`");
     }
-    (question.is_some() && options.is_some()).then_some((content, status != Some(PollStatus::Draft)))
+    let is_planned = content.planned_for.is_some();
+    if is_planned && status == Some(PollStatus::Open) {
+        fields.add_error("status", "invalid", "a poll with `planned_for` is a draft: leave out one of the two fields");
+    }
+    (question.is_some() && options.is_some()).then_some((content, !is_planned && status != Some(PollStatus::Draft)))
 }
 
 fn read_patch(fields: &mut Fields<'_>) -> Option<PollPatch> {

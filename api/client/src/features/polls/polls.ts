@@ -57,11 +57,11 @@ export class Polls extends Emitter<PollEvents> {
   }
 
   /**
-   * Creates a poll, and opens it unless it is a draft. Returns its id. This and the following methods that manage
+   * Creates a poll, and opens it unless it is a draft or is planned for a date. Returns its id. This and the following methods that manage
    * polls are for hosts only.
    */
   async create(poll: PollDraft, { draft = false } = {}): Promise<string> {
-    const { id } = await this.meeting.rest('POST', 'polls', { ...poll, status: draft ? 'draft' : 'open' });
+    const { id } = await this.meeting.rest('POST', 'polls', { ...poll, ...(draft && { status: 'draft' }) });
     return String(id);
   }
 
