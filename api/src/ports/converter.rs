@@ -33,6 +33,8 @@ pub enum ConversionError {
     Encrypted,
     #[error("the file is damaged, or needs too much memory to convert: export it as a PDF")]
     Damaged,
+    #[error("the file has equations, which this server would leave out: export it as a PDF")]
+    Equations,
     #[error("converting the file takes too long: export it as a PDF")]
     TooSlow,
     #[error("the server is converting too many files: try again in a minute, or export the file as a PDF")]

@@ -80,8 +80,11 @@ impl LibreOffice {
         // Only now, so that slow uploads keep nobody out.
         let _place = self.places.try_acquire().map_err(|_| ConversionError::Busy)?;
         let _turn = timeout(WAIT_LIMIT, self.turn.acquire()).await.map_err(|_| ConversionError::Busy)?;
-        let Document { filter, fonts } =
+        let Document { filter, fonts, needs_math } =
             spawn_blocking(move || Document::read(&input)).await.map_err(io::Error::other)??;
+        if needs_math && !has_math() {
+            return Err(ConversionError::Equations);
+        }
         timeout(TIME_LIMIT, run(&scratch.0, filter)).await.map_err(|_| ConversionError::TooSlow)??;
         // LibreOffice reports success even if it has read nothing. The open file outlasts its folder.
         let output = spawn_blocking(move || open_output(&scratch.0.join(OUTPUT))).await.map_err(io::Error::other)?;
@@ -107,6 +110,11 @@ impl Converter for LibreOffice {
 /// The real path of `soffice`. It is looked up each time, so installing it needs no restart.
 fn program() -> Option<PathBuf> {
     env::split_paths(&env::var_os("PATH")?).find_map(|folder| folder.join("soffice").canonicalize().ok())
+}
+
+/// Whether LibreOffice Math is installed. Without it, Writer silently leaves out equations.
+fn has_math() -> bool {
+    program().is_some_and(|program| program.with_file_name("libsmlo.so").is_file())
 }
 
 async fn save(mut content: BoxStream<'static, io::Result<Bytes>>, path: &Path) -> Result<(), ConversionError> {

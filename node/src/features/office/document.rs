@@ -1,9 +1,11 @@
-//! Finds the type of an office document and its fonts. LibreOffice would show a file that it doesn't know as plain text.
+//! Finds the type of an office document, its fonts and its equations.
+//! LibreOffice would show a file that it doesn't know as plain text.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::iter::repeat;
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::LazyLock;
@@ -50,6 +52,8 @@ pub(super) struct Document {
     pub(super) filter: &'static str,
     /// Empty for the binary formats from before 2007.
     pub(super) fonts: BTreeSet<String>,
+    /// Whether it has Word's equations, of which the file has no picture.
+    pub(super) needs_math: bool,
 }
 
 impl Document {
@@ -77,7 +81,7 @@ impl Document {
             }
             let formats = [("PowerPoint Document", "MS PowerPoint 97"), ("WordDocument", "MS Word 97")];
             if let Some((_, filter)) = formats.into_iter().find(|(name, _)| is(name)) {
-                return Ok(Self { filter, fonts: BTreeSet::new() });
+                return Ok(Self { filter, fonts: BTreeSet::new(), needs_math: false });
             }
         }
         Err(ConversionError::OtherType)
@@ -107,24 +111,27 @@ impl Document {
             None if has("word/document") => "MS Word 2007 XML",
             Some(_) | None => return Err(ConversionError::OtherType),
         };
-        let mut fonts = BTreeSet::new();
+        let (mut fonts, mut needs_math) = (BTreeSet::new(), false);
         let (with_fonts, others): (Vec<_>, Vec<_>) = (names.iter().filter(|name| name.ends_with("xml")))
             .partition(|name| WITH_FONTS.iter().any(|start| name.starts_with(start)));
-        for name in with_fonts {
+        for (name, names_fonts) in with_fonts.into_iter().zip(repeat(true)).chain(others.into_iter().zip(repeat(false)))
+        {
             let xml = read(name);
             if is_too_deep(&xml) {
                 return Err(ConversionError::Damaged);
             }
-            for font in fonts_in(&xml) {
+            // Even with Math, Impress leaves out an equation that shares its box with anything else.
+            if name.starts_with("ppt/slides/") && has_equation(&xml) {
+                return Err(ConversionError::Equations);
+            }
+            needs_math |= name.starts_with("word/") && has_equation(&xml);
+            for font in names_fonts.then(|| fonts_in(&xml)).into_iter().flatten() {
                 if fonts.len() < FONTS_MAX {
                     fonts.insert(font);
                 }
             }
         }
-        if others.into_iter().any(|name| is_too_deep(&read(name))) {
-            return Err(ConversionError::Damaged);
-        }
-        Ok(Self { filter, fonts })
+        Ok(Self { filter, fonts, needs_math })
     }
 }
 
@@ -138,6 +145,13 @@ fn is_too_deep(xml: &[u8]) -> bool {
         }
         depth > DEPTH_MAX
     })
+}
+
+/// Whether a part has an element of Office Math, with any prefix.
+fn has_equation(xml: &[u8]) -> bool {
+    static EQUATION: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?-u)</(?:\w+:)?oMath>").expect("a valid pattern"));
+    EQUATION.is_match(xml)
 }
 
 /// The fonts for Latin text. Those for other scripts are mostly defaults that no text uses.
@@ -217,6 +231,22 @@ mod tests {
         let (filter, fonts) =
             read(&[("mimetype", "application/vnd.oasis.opendocument.text"), ("content.xml", text)]).unwrap();
         assert_eq!((filter, &*fonts.join("|")), ("writer8", "Noto Sans|Source Sans 3"));
+    }
+
+    #[test]
+    fn equations_need_math_in_a_text_and_are_refused_on_a_slide() {
+        let equation = "<m:oMathPara><m:oMath><m:r><m:t>y=7x</m:t></m:r></m:oMath></m:oMathPara>";
+        let needs_math = |main: &str, part: &str, xml: &str| {
+            let parts = [(main, ""), (part, xml)].map(|(name, content)| (name.to_owned(), content.to_owned()));
+            zip_of(parts).map(|document| document.needs_math)
+        };
+        for part in ["word/document2.xml", "word/footnotes.xml", "word/header1.xml"] {
+            assert_eq!(needs_math("word/document.xml", part, equation), Ok(true), "{part}");
+        }
+        assert_eq!(needs_math("word/document.xml", "word/settings.xml", "<m:mathPr>oMath</m:mathPr>"), Ok(false));
+        let slides = "ppt/presentation.xml";
+        assert!(needs_math(slides, "ppt/slides/slide2.xml", equation).unwrap_err().contains("equations"));
+        assert_eq!(needs_math(slides, "ppt/notesSlides/notesSlide2.xml", equation), Ok(false));
     }
 
     #[test]

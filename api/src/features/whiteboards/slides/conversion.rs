@@ -98,6 +98,7 @@ fn problem(error: ConversionError, limit: u64) -> Problem {
         ConversionError::OtherType => of_file(Code::UnsupportedMediaType, "other_type"),
         ConversionError::Encrypted => of_file(Code::ValidationFailed, "encrypted"),
         ConversionError::Damaged => of_file(Code::ValidationFailed, "damaged"),
+        ConversionError::Equations => of_file(Code::ValidationFailed, "equations"),
         ConversionError::TooSlow => of_file(Code::ValidationFailed, "too_slow"),
         ConversionError::Busy => {
             Problem { retry_after: Some(Duration::from_mins(1)), ..Problem::new(Code::NodeFull, error.to_string()) }

@@ -56,6 +56,7 @@ export const slidesText = {
     noConverter:
       "This server doesn't convert office documents. Choose File › Export › PDF in your program, and add the PDF.",
     notConverted: "This file couldn't be converted. Choose File › Export › PDF in its program, and add the PDF.",
+    equations: "This file's equations would be missing. Choose File › Export › PDF in its program, and add the PDF.",
     several: 'Choose one document at a time, or several pictures.',
     badPicture: (name: string) => `The picture ${name} is damaged or too large. Save it again as PNG or JPEG.`,
     protected: 'This file needs a password. Save a copy without one, and try again.',

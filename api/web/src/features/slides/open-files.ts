@@ -59,6 +59,7 @@ async function convert(file: File, slides: Converter, onfonts: (fonts: string[])
     if (!(cause instanceof ApiError)) throw cause;
     if (cause.code === 'UNSUPPORTED_MEDIA_TYPE') throw new Refusal(words.otherType, { cause });
     if (cause.code !== 'VALIDATION_FAILED') throw cause;
+    if (cause.message.includes('equations')) throw new Refusal(words.equations, { cause });
     throw new Refusal(cause.message.includes('password') ? words.protected : words.notConverted, { cause });
   }
 }

@@ -3837,6 +3837,8 @@ export const live: LiveTexts = {
         'Dieser Server wandelt keine Office-Dokumente um. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
       notConverted:
         'Diese Datei konnte nicht umgewandelt werden. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
+      equations:
+        'Die Formeln dieser Datei würden fehlen. Wählen Sie in Ihrem Programm Datei › Exportieren › PDF, und fügen Sie das PDF hinzu.',
       several: 'Wählen Sie jeweils ein Dokument oder mehrere Bilder.',
       badPicture: (name) => `Das Bild ${name} ist beschädigt oder zu groß. Speichern Sie es erneut als PNG oder JPEG.`,
     },

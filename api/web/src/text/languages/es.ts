@@ -3826,6 +3826,8 @@ export const live: LiveTexts = {
         'Este servidor no convierte documentos de oficina. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
       notConverted:
         'No se pudo convertir este archivo. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
+      equations:
+        'Faltarían las ecuaciones de este archivo. Elija Archivo › Exportar › PDF en su programa y agregue el PDF.',
       several: 'Elija un documento a la vez, o varias imágenes.',
       badPicture: (name) => `La imagen ${name} está dañada o es demasiado grande. Guárdela de nuevo como PNG o JPEG.`,
     },

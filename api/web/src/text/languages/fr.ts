@@ -3877,6 +3877,8 @@ export const live: LiveTexts = {
         'Ce serveur ne convertit pas les documents bureautiques. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
       notConverted:
         'Impossible de convertir ce fichier. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
+      equations:
+        'Les équations de ce fichier seraient absentes. Choisissez Fichier › Exporter › PDF dans votre logiciel, puis ajoutez le PDF.',
       several: 'Choisissez un seul document à la fois, ou plusieurs images.',
       badPicture: (name) =>
         `L’image ${name} est endommagée ou trop grande. Enregistrez-la à nouveau en PNG ou en JPEG.`,

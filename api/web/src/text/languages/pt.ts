@@ -3803,6 +3803,8 @@ export const live: LiveTexts = {
         'Este servidor não converte documentos de escritório. Escolha Arquivo › Exportar › PDF no seu programa e adicione o PDF.',
       notConverted:
         'Não foi possível converter este arquivo. Escolha Arquivo › Exportar › PDF no seu programa e adicione o PDF.',
+      equations:
+        'As equações deste arquivo ficariam faltando. Escolha Arquivo › Exportar › PDF no seu programa e adicione o PDF.',
       several: 'Escolha um documento por vez, ou várias imagens.',
       badPicture: (name) => `A imagem ${name} está danificada ou é grande demais. Salve-a de novo como PNG ou JPEG.`,
     },

@@ -3509,6 +3509,7 @@ export const live: LiveTexts = {
       otherType: '无法演示此类型的文件。请在原程序中选择“文件 › 导出 › PDF”，然后添加该 PDF。',
       noConverter: '此服务器不转换办公文档。请在原程序中选择“文件 › 导出 › PDF”，然后添加该 PDF。',
       notConverted: '无法转换此文件。请在原程序中选择“文件 › 导出 › PDF”，然后添加该 PDF。',
+      equations: '此文件中的公式将会丢失。请在原程序中选择“文件 › 导出 › PDF”，然后添加该 PDF。',
       several: '一次只能选择一个文档，或多张图片。',
       badPicture: (name) => `图片 ${name} 已损坏或过大。请重新保存为 PNG 或 JPEG。`,
     },
