@@ -181,8 +181,8 @@ describe('pasting', () => {
       'heading3 "Plan"',
       'ordered "one"',
       'bullet link("inner")',
-      'ordered "rest"',
-      ...['a b', 'c', 'd', 'e', ' f'].map((text) => `paragraph "${text}"`),
+      'paragraph "rest"',
+      ...['a\\tb', 'c', 'd', 'e', ' f'].map((text) => `paragraph "${text}"`),
     ]);
   });
 
@@ -192,6 +192,65 @@ describe('pasting', () => {
     const item = (marker: string): string =>
       `<p style='mso-list:l0 level1 lfo1'><span><span style='mso-list:Ignore'>${marker}&nbsp;</span></span>c</p>`;
     expect(pasted(item('·') + item('1.'))).toEqual(['bullet "c"', 'ordered "c"', 'paragraph']);
+  });
+
+  /** The lines as the user sees them. */
+  function seen({ state }: Author): string[] {
+    let number = 0;
+    return linesOf(state.doc)
+      .map(({ kind, node }) => {
+        number = kind === 'ordered' ? number + 1 : 0;
+        return (kind === 'ordered' ? `${String(number)}. ` : kind === 'bullet' ? '• ' : '') + node.textContent;
+      })
+      .filter(Boolean);
+  }
+  const wordItem = (marker: string, text: string, tag = 'p'): string =>
+    `<${tag} style='mso-list:l0 level1 lfo1'><span style='mso-list:Ignore'>${marker}&nbsp;</span>${text}</${tag}>`;
+  const wordEquation = (markup: string): string =>
+    `<p>So <!--[if gte msEquation 12]><m:oMath>${markup}</m:oMath><![endif]--><img src="file:///clip.png"></p>`;
+
+  it.each([
+    ['10<sup>3</sup> m, 2<sup>10 </sup>B, 10<sup>−6</sup>', ['10³ m, 2¹⁰ B, 10⁻⁶']],
+    ['10<span style="vertical-align:super">3</span>, 101<sub>2</sub>', ['10³, 101₂']],
+    ['4<sup>1/2</sup>, a<sub>n</sub>, 2<sup>1.5</sup>', ['4^(1/2), a_n, 2^(1.5)']],
+    ['in 1990<sup>[2]</sup>, Acme<sup>®</sup>', ['in 1990[2], Acme®']],
+    ['on <s>12</s> 19 May', ['on ~~12~~ 19 May']],
+    ['<span class="msoDel"><del>40</del></span><ins>50</ins>', ['~~40~~50']],
+    ['<span style="text-decoration:line-through">4 </span>5', ['~~4~~ 5']],
+    ['<ol start="4"><li>a</li><li>b</li></ol>', ['4. a', '5. b']],
+    ['<ol reversed><li>a</li><li>b</li></ol>', ['2. a', '1. b']],
+    ['<ol><li>a</li><li value="7">b</li><li>c</li></ol>', ['1. a', '7. b', '8. c']],
+    ['<ol><li>a<ul><li>b</li></ul></li><li>c</li></ol>', ['1. a', '• b', '2. c']],
+    ['<ol><li>a<ol type="a"><li>b</li></ol></li><li>c</li></ol>', ['1. a', 'a. b', '2. c']],
+    ['<ol><li>a<br>b</li><li><p>c</p><p>d</p></li></ol>', ['1. a', 'b', '2. c', 'd']],
+    ['<ol><li>a</li><li></li><li>c</li></ol>', ['1. a', '3. c']],
+    ['<ol><li>a</li></ol><ol><li>b</li></ol>', ['1. a', '1. b']],
+    ['<ol start="14"><li style="list-style-type:upper-roman">a</li></ol>', ['XIV. a']],
+    [
+      ['1.', '2.', 'a.', 'b.', '3.'].map((one) => wordItem(one, 'x')).join(''),
+      ['1. x', '2. x', 'a. x', 'b. x', '3. x'],
+    ],
+    [wordItem('2.1', 'Title', 'h2'), ['2.1 Title']],
+    ['<table><tr><td>Hall 3</td> <td></td> <td> 700</td></tr></table>', ['Hall 3\t\t700']],
+    [
+      '<table><tr><td><p>a</p><p>1</p></td><td><p>2</p></td></tr><tr><td colspan="2"></td><td>3</td></tr></table>',
+      ['a 1\t2', '\t\t3'],
+    ],
+    ['<table><tr><td><p>1</p><p>2</p></td></tr></table>', ['1', '2']],
+    ['<math><msup><mn>10</mn><mn>3</mn></msup><mo>+</mo><mfrac><mn>1</mn><mn>2</mn></mfrac></math>', ['10³+(1/2)']],
+    [
+      wordEquation(
+        '<m:r>y=</m:r><m:sSup><m:sSupPr></m:sSupPr><m:e><m:r>7</m:r></m:e><m:sup><m:r>2</m:r></m:sup></m:sSup>',
+      ),
+      ['So y=7²'],
+    ],
+  ])('changes no number of %s', (html, lines) => {
+    expect(seen(new Author(1).paste('text', html))).toEqual(lines);
+  });
+
+  it('keeps the numbers of a list in the middle of a line', () => {
+    const author = new Author(1).paste('Plan: done').select(5).paste('text', '<ol><li>a</li><li>b</li></ol>');
+    expect(author.lines).toEqual(['paragraph "Plan:"', 'ordered "a"', 'ordered "b"', 'paragraph " done"']);
   });
 });
 

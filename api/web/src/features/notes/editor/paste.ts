@@ -45,8 +45,11 @@ export function paste(tr: Transaction, { html, text }: { html: string; text: str
   return true;
 }
 
-/** The first pasted line continues the text before the caret, and the text after the caret continues the last one. */
-function insertLines(tr: Transaction, pasted: readonly Line[]): void {
+/**
+ * The first pasted line continues the text before the caret, and the text after the caret continues the last one. But the
+ * items of a numbered list keep their own lines, and so their numbers.
+ */
+function insertLines(tr: Transaction, content: readonly Line[]): void {
   const lines = linesOf(tr.doc);
   const caret = offsetAt(tr.doc, tr.selection.from);
   const index = lines.findLastIndex(({ offset }) => offset <= caret);
@@ -56,12 +59,16 @@ function insertLines(tr: Transaction, pasted: readonly Line[]): void {
     target.node.content.cut(0, caret - target.offset),
     target.node.content.cut(caret - target.offset),
   ];
+  const apart = (line: Line | undefined, neighbour: Fragment): Line[] =>
+    content.length > 1 && line?.kind === 'ordered' && target.kind !== 'ordered' && neighbour.size > 0
+      ? [createLine(target.kind)]
+      : [];
+  const pasted = [...apart(content[0], head), ...content, ...apart(content.at(-1), tail)];
   const inserted = pasted.map(({ kind, node }, place) => {
     const [before, after] = [place === 0 ? head : undefined, place === pasted.length - 1 ? tail : undefined];
-    const content = [before, node.content, after].flatMap((part?: Fragment) => part?.content ?? []);
-    const keepsKind =
-      content.length > node.childCount || (kind === 'paragraph' && (place === 0 || isList(target.kind)));
-    return createLine(keepsKind ? target.kind : kind, content);
+    const joined = [before, node.content, after].flatMap((part?: Fragment) => part?.content ?? []);
+    const keepsKind = joined.length > node.childCount || (kind === 'paragraph' && (place === 0 || isList(target.kind)));
+    return createLine(keepsKind ? target.kind : kind, joined);
   });
   const length = pasted.reduce((sum, { node }) => sum + node.content.size + 1, -1);
   replaceLines(tr, [...lines.slice(0, index), ...inserted, ...lines.slice(index + 1)], caret + length);
