@@ -51,6 +51,9 @@ pub struct NotesUpdate {
     /// The edits since `open_notes` up to this `sequence` survive the loss of any node, unless they were refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saved: Option<u32>,
+    /// How often somebody's text was erased. When this rises, clear the undo history, which can hold that text.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub erasures: Option<u32>,
 }
 
 /// What a client needs to edit shared notes.

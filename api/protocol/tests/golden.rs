@@ -678,8 +678,14 @@ fn notes() {
     );
     let synced = Some(NotesSynced { first_client_id: 1 << 20, state_vector: text("AA==") });
     push(
-        Push::NotesUpdate(NotesUpdate { notes: text("notes_1"), update: Some(text("AAA=")), synced, saved: Some(4) }),
-        &json!({"v": 1, "seq": 3, "type": "notes_update", "notes": "notes_1", "update": "AAA=", "saved": 4,
+        Push::NotesUpdate(NotesUpdate {
+            notes: text("notes_1"),
+            update: Some(text("AAA=")),
+            synced,
+            saved: Some(4),
+            erasures: Some(1),
+        }),
+        &json!({"v": 1, "seq": 3, "type": "notes_update", "notes": "notes_1", "update": "AAA=", "saved": 4, "erasures": 1,
                 "synced": {"first_client_id": 1048576, "state_vector": "AA=="}}),
     );
 }

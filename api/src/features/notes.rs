@@ -9,6 +9,7 @@
 //! Clients merge the edits. A node checks them ([`update`]), passes on each after those that it builds on ([`known`]),
 //! and stores them in that order ([`document`], [`store`]). It merges them only to export the text ([`text`]).
 
+mod authors;
 mod client;
 mod document;
 mod errors;

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use crate::ALLOCATOR;
 use crate::support::campus::{as_admin, text};
 use crate::support::lesson::Lesson;
-use crate::support::notes::{Editor, deletion, insertion, update_of};
+use crate::support::notes::{Editor, deletion, insertion, insertion_before, update_of};
 use crate::support::recorder::Recorder;
 use crate::support::socket::Client;
 
@@ -87,6 +87,51 @@ async fn nobody_writes_as_another_and_an_edit_that_builds_on_a_lost_one_can_fill
     assert_eq!(export(&lesson, "host", &ada.notes).await, "LostMine\n");
     erase(&lesson, "ada").await;
     assert_eq!(export(&lesson, "host", &ada.notes).await, "", "both are hers");
+}
+
+#[tokio::test]
+async fn text_that_an_undo_restores_keeps_its_author() {
+    // The long text is cut into several items, and each of the emoji begins with the same code unit.
+    for (original, added) in
+        [("Ada's idea".to_owned(), " and mine"), ("long ".repeat(1_000), "!"), ("a😀".to_owned(), "😁")]
+    {
+        for waits_until_saved in [true, false] {
+            let lesson = Lesson::new(json!({})).await;
+            let (mut host, mut ada) = (editor(&lesson, "host").await, editor(&lesson, "ada").await);
+            let length = original.encode_utf16().count() as u64;
+            assert_eq!(ada.edit(&insertion((ada.id, 0), None, &format!("{original}😀")), false).await["type"], "ok");
+            if waits_until_saved {
+                ada.saved().await;
+            }
+            // The host deletes the text and undoes that, then redoes and undoes it again, and types on.
+            for update in [
+                deletion((ada.id, 0), length + 2),
+                insertion_before((host.id, 0), (ada.id, 0), &original),
+                deletion((host.id, 0), length),
+            ] {
+                assert_eq!(host.edit(&update, false).await["type"], "ok");
+            }
+            host.save(&insertion_before((host.id + 1, 0), (host.id, 0), &format!("{original}{added}"))).await;
+            assert_eq!(export(&lesson, "host", &host.notes).await, format!("{original}{added}\n"));
+            erase(&lesson, "ada").await;
+            assert_eq!(export(&lesson, "host", &host.notes).await, format!("{}\n", added.trim()));
+            host.client.until("the erasure", |frame| frame["erasures"] == 1).await;
+            let exported =
+                lesson.server.world.ask("GET", "/api/me/export", Some(&lesson.server.world.token("host")), None);
+            assert_eq!(exported.await.json()["data"]["notes"][0]["text"], added);
+        }
+    }
+}
+
+#[tokio::test]
+async fn new_text_before_deleted_text_is_its_writers() {
+    let lesson = Lesson::new(json!({})).await;
+    let (mut host, mut ada) = (editor(&lesson, "host").await, editor(&lesson, "ada").await);
+    ada.write(None, "😀 Ada").await;
+    host.save(&deletion((ada.id, 0), 6)).await;
+    host.save(&insertion_before((host.id, 0), (ada.id, 0), "😁 Host")).await;
+    erase(&lesson, "ada").await;
+    assert_eq!(export(&lesson, "host", &host.notes).await, "😁 Host\n");
 }
 
 #[tokio::test]

@@ -24,6 +24,12 @@ pub(crate) fn insertion((client, clock): Id, after: Option<Id>, text: &str) -> V
     [vec![1, 1], number(client), number(clock), place, number(text.len() as u64), text.into(), vec![0]].concat()
 }
 
+/// An update that inserts a text before a character, as an undo does before the deleted original.
+pub(crate) fn insertion_before((client, clock): Id, before: Id, text: &str) -> Vec<u8> {
+    let place = [vec![0x44], number(before.0), number(before.1)].concat();
+    [vec![1, 1], number(client), number(clock), place, number(text.len() as u64), text.into(), vec![0]].concat()
+}
+
 pub(crate) fn deletion((client, clock): Id, count: u64) -> Vec<u8> {
     [vec![0, 1], number(client), vec![1], number(clock), number(count)].concat()
 }

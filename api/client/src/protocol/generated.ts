@@ -439,6 +439,8 @@ export interface NotesSynced {
 
 /** News about the shared notes that a client has open. */
 export interface NotesUpdate {
+  /** How often somebody's text was erased. When this rises, clear the undo history, which can hold that text. */
+  erasures?: number;
   /** The id of the notes. */
   notes: string;
   /** The edits since `open_notes` up to this `sequence` survive the loss of any node, unless they were refused. */

@@ -106,6 +106,7 @@ impl OpenNotes {
         self.next_at = Instant::now() + INTERVAL.max(INTERVAL_PER_READER * readers);
         let update = update.map(|bytes| BASE64_STANDARD.encode(bytes));
         let has_news = update.is_some() || synced.is_some() || saved.is_some();
-        has_news.then(|| NotesUpdate { notes: self.id.to_string(), update, synced, saved })
+        let erasures = Some(document.erasures()).filter(|count| *count > 0);
+        has_news.then(|| NotesUpdate { notes: self.id.to_string(), update, synced, saved, erasures })
     }
 }

@@ -8,8 +8,9 @@ use plenary_directory::state::{NOTES_BYTES_MAX, NotesRejection, Rejection, State
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use super::authors::{Originals, attribute};
 use super::known::Known;
-use super::piece::{Item, Piece};
+use super::piece::{Id, Item, Piece};
 use super::update::{self, Invalid, UNITS_MAX};
 
 /// How long the edits of another node's clients may stay unstored, before this node assumes that it has failed.
@@ -44,6 +45,8 @@ pub(super) struct Document {
     pub(super) meeting: MeetingId,
     pub(super) id: NotesId,
     stored: Known,
+    /// The first id that each client has in a stored batch, and the batch's number.
+    batch_starts: BTreeMap<Id, u32>,
     /// What is stored or in `unstored`.
     known: Known,
     /// Each piece comes after those that it builds on.
@@ -92,6 +95,7 @@ impl Document {
             meeting,
             id,
             stored: Known::default(),
+            batch_starts: BTreeMap::new(),
             known: Known::default(),
             unstored: Vec::new(),
             unstored_bytes: 0,
@@ -114,7 +118,15 @@ impl Document {
             (self.batch, self.erasures) = (0, notes.erasures);
         }
         for (number, edits) in state.edits_of(self.id, self.batch) {
-            self.known.take(self.stored.take(pieces_of(edits)));
+            let new = self.stored.take(pieces_of(edits));
+            for piece in &new {
+                if let Piece::Insert(item) = piece
+                    && self.batch_of(item.id) != Some(number)
+                {
+                    self.batch_starts.insert(item.id, number);
+                }
+            }
+            self.known.take(new);
             self.batch = number;
         }
         if (self.batch, self.erasures) != before {
@@ -122,6 +134,25 @@ impl Document {
             self.unstored_bytes = self.unstored.iter().map(|one| one.piece.size()).sum();
             self.changed.send_replace(());
         }
+    }
+
+    /// The batch that has a stored id.
+    fn batch_of(&self, id: Id) -> Option<u32> {
+        self.batch_starts.range(id.at(0)..=id).next_back().map(|(_, number)| *number)
+    }
+
+    /// The pieces of a batch, or else those that are not stored, with their authors. Erased people's are left out.
+    fn authored(&self, state: &State, batch: Option<u32>) -> Vec<(ParticipantId, Piece)> {
+        let Some(batch) = batch else {
+            return self.unstored.iter().map(|one| (one.author, one.piece.clone())).collect();
+        };
+        let edits = state.edits_of(self.id, batch - 1).take(1).flat_map(|(_, edits)| edits);
+        let edits = edits.filter_map(|edit| Some((edit.author?, pieces_of(std::slice::from_ref(edit)))));
+        edits.flat_map(|(author, pieces)| pieces.into_iter().map(move |piece| (author, piece))).collect()
+    }
+
+    pub(super) const fn erasures(&self) -> u32 {
+        self.erasures
     }
 
     pub(super) fn void(&mut self) {
@@ -157,21 +188,28 @@ impl Document {
         if is_full && !new.is_empty() {
             return Err(EditError::Rejected(NotesRejection::Full.into()));
         }
-        Ok(self.accept(author, new, Instant::now()))
+        Ok(self.accept(state, author, new, Instant::now()))
     }
 
     /// Takes the edit of another node's client. If it comes too early, it is left to arrive through the directory.
-    pub(super) fn receive(&mut self, author: ParticipantId, pieces: Vec<Piece>) {
+    pub(super) fn receive(&mut self, state: &State, author: ParticipantId, pieces: Vec<Piece>) {
         let (new, _) = self.known.order(pieces, |piece| piece);
-        self.accept(author, new, Instant::now() + TAKEOVER);
+        self.accept(state, author, new, Instant::now() + TAKEOVER);
     }
 
-    fn accept(&mut self, author: ParticipantId, ordered: Vec<Piece>, due_at: Instant) -> Vec<Piece> {
+    fn accept(&mut self, state: &State, editor: ParticipantId, ordered: Vec<Piece>, due_at: Instant) -> Vec<Piece> {
         let new: Vec<Piece> = ordered.into_iter().map(|piece| self.known.add(piece)).collect();
-        for piece in &new {
+        let (mut originals, mut copying) = (Originals::default(), None);
+        let mut deleted = |id: Id| {
+            self.known.deleted_until(id)?;
+            let batch = self.batch_of(id).filter(|_| id.clock < self.stored.clock(id.client));
+            originals.find(id, batch, || self.authored(state, batch))
+        };
+        let parts: Vec<_> = new.iter().flat_map(|piece| attribute(piece, editor, &mut copying, &mut deleted)).collect();
+        for (author, piece) in parts {
             self.accepted += 1;
             self.unstored_bytes += piece.size();
-            self.unstored.push(Unstored { number: self.accepted, author, due_at, piece: piece.clone() });
+            self.unstored.push(Unstored { number: self.accepted, author, due_at, piece });
         }
         if !new.is_empty() {
             self.changed.send_replace(());

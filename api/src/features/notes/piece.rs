@@ -5,6 +5,11 @@ use serde_json::Value;
 
 pub(super) const NEWLINE: u16 = b'\n' as u16;
 
+/// Whether a code unit is the first half of a surrogate pair.
+pub(super) const fn is_first_of_pair(unit: u16) -> bool {
+    matches!(unit, 0xd800..0xdc00)
+}
+
 /// The id of the `clock`th unit that a Yjs client has inserted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Id {

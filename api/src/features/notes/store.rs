@@ -10,7 +10,7 @@ use futures_util::stream::FuturesUnordered;
 use parking_lot::Mutex;
 use plenary_directory::changes::Topic;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::state::{Command, NotesCommand, StoredEdit};
+use plenary_directory::state::{Command, NotesCommand, State, StoredEdit};
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 use tokio_util::sync::CancellationToken;
 
@@ -42,7 +42,7 @@ impl SharedNotes {
                     self.documents().iter().for_each(|document| document.lock().follow(&directory.read_local()));
                     read_at = Instant::now() + READ_INTERVAL;
                 }
-                notices = bus.edited_notes() => notices.into_iter().for_each(|notice| self.receive(notice)),
+                notices = bus.edited_notes() => notices.into_iter().for_each(|notice| self.receive(&directory.read_local(), notice)),
                 () = self.opened.notified(), if is_idle => is_idle = false,
                 _ = store.tick(), if !is_idle => {
                     self.open.lock().retain(|_, one| is_needed(one));
@@ -66,11 +66,11 @@ impl SharedNotes {
         self.open.lock().values().cloned().collect()
     }
 
-    fn receive(&self, notice: RoomNotice) {
+    fn receive(&self, state: &State, notice: RoomNotice) {
         let NoticeContent::NotesEdited { notes, update } = notice.content else { return };
         let Some(document) = self.find(notes) else { return };
         if let Ok(Ok(pieces)) = BASE64_STANDARD.decode(update).map(|bytes| update::decode(&bytes)) {
-            document.lock().receive(notice.from, pieces);
+            document.lock().receive(state, notice.from, pieces);
         }
     }
 }

@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 
-use super::piece::{Content, Id, Item, NEWLINE, Piece};
+use super::piece::{Content, Id, Item, NEWLINE, Piece, is_first_of_pair};
 
 /// The name of the `Y.Text`.
 const ROOT: &str = "notes";
@@ -150,8 +150,7 @@ fn cut(item: &Item) -> Vec<Item> {
     let mut weight = 0;
     item.split(|last, _| {
         weight += if last == NEWLINE { NEWLINE_WEIGHT } else { 1 };
-        let is_half_of_pair = (0xd800..0xdc00).contains(&last);
-        let goes_on = weight < ITEM_WEIGHT || is_half_of_pair;
+        let goes_on = weight < ITEM_WEIGHT || is_first_of_pair(last);
         weight *= usize::from(goes_on);
         goes_on
     })

@@ -111,6 +111,16 @@ async function openNotes() {
   return { node, open, refusals, type };
 }
 
+it('reports each erasure once, also one that happened while it was offline', async () => {
+  const { node, open } = await openNotes();
+  const onerased = vi.fn();
+  open.on('erased', onerased);
+  for (const erasures of [1, 1]) node.tell({ erasures });
+  expect(onerased).toHaveBeenCalledOnce();
+  node.tell({ erasures: 2, synced: { first_client_id: FIRST_ID, state_vector: '' } });
+  expect(onerased).toHaveBeenCalledTimes(2);
+});
+
 it('sends the first keystroke at once, merges the next ones, and waits until they are saved', async () => {
   const { node, open, type } = await openNotes();
   expect([textOf(open.doc), open.status, Math.floor(open.doc.clientID / 2 ** 20)]).toEqual(['Agenda', 'saved', 7]);

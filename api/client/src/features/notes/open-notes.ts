@@ -17,6 +17,8 @@ export interface OpenNotesEvents<Doc> {
   doc: Doc;
   /** Our unsaved edits can never be stored. `text` is the plain text of our copy, which includes them. */
   refused: { error: PlenaryError; text: string };
+  /** Somebody's text was erased. Clear your undo history, which could bring it back. */
+  erased: undefined;
 }
 
 interface Edit {
@@ -62,6 +64,7 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
   #unsaved: Edit[] = [];
   #sequence = 0;
   #saved = 0;
+  #erasures = 0;
   /** Raised whenever we start again, which makes the replies to earlier requests irrelevant. */
   #round = 0;
   /** The node lacks something that this edit builds on. */
@@ -216,6 +219,9 @@ export class OpenNotes<Doc extends YjsDoc = YjsDoc> extends Emitter<OpenNotesEve
     const first = this.#source?.firstClientId ?? 0;
     if (doc.clientID < first || doc.clientID >= first + CLIENT_IDS)
       doc.clientID = first + Math.floor(Math.random() * CLIENT_IDS);
+    const [before, erasures] = [this.#erasures, parts.at(-1)?.erasures ?? 0];
+    this.#erasures = erasures;
+    if (erasures > before) this.emit('erased', undefined);
   }
 
   #edited(update: Uint8Array, origin: unknown): void {

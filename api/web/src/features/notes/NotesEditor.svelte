@@ -15,10 +15,11 @@
     doc: Y.Doc;
     isEditable: boolean;
     label: string;
+    erasures: number;
     takesFocus?: boolean;
   }
 
-  let { doc, isEditable, label, takesFocus = false }: Props = $props();
+  let { doc, isEditable, label, erasures, takesFocus = false }: Props = $props();
 
   const words = $derived(editorTexts.notesEditor);
   let view: NotesView | undefined = $state.raw();
@@ -45,6 +46,11 @@
   $effect(() => view?.configure({ isEditable, label }));
   $effect(() => {
     if (takesFocus && isEditable) view?.focus();
+  });
+
+  // Undo could bring erased text back.
+  $effect(() => {
+    if (erasures > 0) view?.clearHistory();
   });
 
   /** Screen readers don't say what a shortcut has done. */

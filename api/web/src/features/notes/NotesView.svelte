@@ -122,7 +122,13 @@
   {@attach keepFocus}
 >
   {#if doc && error === undefined}
-    {#key doc}<NotesEditor {doc} {isEditable} label={words.label} takesFocus={holdsFocus} />{/key}
+    {#key doc}<NotesEditor
+        {doc}
+        {isEditable}
+        label={words.label}
+        erasures={connection.erasures}
+        takesFocus={holdsFocus}
+      />{/key}
   {/if}
 </div>
 

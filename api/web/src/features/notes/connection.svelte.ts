@@ -28,6 +28,8 @@ export class NotesConnection {
   /** Undefined while the notes are loading. */
   doc = $state.raw<Y.Doc | undefined>();
   status = $state<NotesStatus>('loading');
+  /** Rises when somebody's text is erased. */
+  erasures = $state(0);
   /** Why the notes can't be opened. */
   error = $state<string | undefined>();
   /** The user's copies of the notes with edits that were refused, until the user dismisses them. */
@@ -69,6 +71,7 @@ export class NotesConnection {
       const notes = (this.#notes = await this.meeting.notes.open(Y));
       notes.on('status', () => this.#update());
       notes.on('doc', () => this.#update());
+      notes.on('erased', () => this.erasures++);
       notes.on('refused', ({ error, text }) => this.#keep(notesErrorMessage(error), text));
       this.#update();
     } catch (error) {

@@ -69,6 +69,10 @@ export class Binding {
     return direction === 'undo' ? this.#writer.history.canUndo() : this.#writer.history.canRedo();
   }
 
+  clearHistory(): void {
+    this.#writer.history.clear();
+  }
+
   /** Undoes or redoes the user's last edit, and puts the caret where it ends. */
   travel(direction: 'undo' | 'redo'): void {
     const old = this.#editor.state();

@@ -124,6 +124,11 @@ export class NotesView {
     else this.#run(tool === 'bold' || tool === 'italic' ? toggleMark(schema.marks[tool]) : toggleKind(tool));
   }
 
+  clearHistory(): void {
+    this.#binding.clearHistory();
+    this.#listeners.onchange(this.tools());
+  }
+
   /** Without an address, removes the link. */
   setLink(href: string | undefined): void {
     this.#run(setLink(href));
