@@ -19,6 +19,11 @@ const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 pub(crate) struct ClientAddress(pub(crate) Option<IpAddr>);
 
 impl ClientAddress {
+    /// Whether this peer is on a private network, and has sent a request of its own.
+    pub(crate) fn is_private_peer(self, headers: &HeaderMap) -> bool {
+        !self.0.is_some_and(is_public) && !is_forwarded(headers)
+    }
+
     /// The client for which this peer has sent a request.
     pub(crate) fn behind(self, proxies: &impl AsRef<Proxies>, headers: &HeaderMap) -> Self {
         Self(self.0.map(|peer| client(peer.to_canonical(), headers, &proxies.as_ref().trusted)))
@@ -71,6 +76,26 @@ pub fn parse_proxy(text: &str) -> Option<IpNet> {
     text.parse().ok().or_else(|| parse_address(text).map(IpNet::from))
 }
 
+/// Whether clients on the internet may be able to reach an address.
+#[must_use]
+pub fn is_public(ip: IpAddr) -> bool {
+    match ip.to_canonical() {
+        IpAddr::V4(ip) => {
+            // RFC 6598: 100.64.0.0/10 is for carrier-grade NAT, and VPNs use it too.
+            let is_shared = matches!(ip.octets(), [100, 64..128, ..]);
+            !(ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared)
+        }
+        IpAddr::V6(ip) => !(ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local()),
+    }
+}
+
+/// Whether a request has a header that proxies and tunnels add.
+pub(crate) fn is_forwarded(headers: &HeaderMap) -> bool {
+    let is_forwarding =
+        |name: &str| matches!(name, "forwarded" | "via" | "x-real-ip") || name.starts_with("x-forwarded-");
+    headers.keys().any(|name| is_forwarding(name.as_str()))
+}
+
 /// The maximum number of senders that [`UnknownProxies`] tracks.
 const SENDERS_MAX: usize = 1_000;
 
@@ -101,11 +126,7 @@ impl UnknownProxies {
     /// Guesses whether `sender` is a proxy. Private addresses always count. A public one counts only if it forwards for
     /// several clients, because any client can send the header, and client addresses must not be logged.
     fn is_proxy(&self, sender: IpAddr, headers: &HeaderMap) -> bool {
-        let is_internal = match sender {
-            IpAddr::V4(sender) => sender.is_loopback() || sender.is_private(),
-            IpAddr::V6(sender) => sender.is_loopback() || sender.is_unique_local(),
-        };
-        if is_internal {
+        if !is_public(sender) {
             return true;
         }
         let client = forwarded_for(headers).last().copied().flatten();
@@ -167,6 +188,17 @@ fn parse_address(text: &str) -> Option<IpAddr> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_addresses_that_the_internet_cannot_have_are_private_peers() {
+        let is_private = |peer: &str| ClientAddress(peer.parse().ok()).is_private_peer(&HeaderMap::new());
+        for peer in ["127.0.0.1", "::1", "10.1.2.3", "::ffff:192.168.0.9", "100.64.0.1", "fd00::7", "fe80::7"] {
+            assert!(is_private(peer), "{peer}");
+        }
+        for peer in ["203.0.113.9", "::ffff:203.0.113.9", "100.128.0.1", "2001:db8::7"] {
+            assert!(!is_private(peer), "{peer}");
+        }
+    }
 
     #[test]
     fn the_client_is_the_last_address_that_is_not_a_trusted_proxy() {

@@ -2,11 +2,12 @@
 
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::http::{Method, Uri};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::routing::{any, get};
 use axum::{Json, Router};
 
 use crate::app::App;
+use crate::client_address::ClientAddress;
 use crate::features::accounts::guest;
 use crate::features::nodes::probes;
 use crate::features::profiles::saml;
@@ -38,7 +39,19 @@ pub(crate) fn routes(app: &App) -> Router<App> {
         .merge(saml::routes())
 }
 
-/// The route of the metrics. It has no authentication, so neither the TLS port nor signalling serves it.
+/// The route of the metrics on the port of the API. It has no authentication, so it is only for direct requests from a
+/// private network, and neither the TLS port nor signalling serves it.
+pub(crate) fn private_metrics() -> Router<App> {
+    metrics().route_layer(from_fn(async |request: Request, next: Next| {
+        if !request.extensions().get::<ClientAddress>().copied().unwrap_or_default().is_private_peer(request.headers())
+        {
+            return Err(envelope::route_not_found(request.uri()));
+        }
+        Ok(next.run(request).await)
+    }))
+}
+
+/// The route of the metrics on the port that the operator has opened for them.
 #[expect(clippy::disallowed_methods, reason = "public: they have no data of meetings or people")]
 pub(crate) fn metrics() -> Router<App> {
     Router::new().route("/metrics", get(probes::metrics))

@@ -46,7 +46,7 @@ const DRAIN: Duration = Duration::from_secs(3);
 fn without_prefix(mut request: Request, prefix: &str) -> Request {
     let path = request.uri().path_and_query().map_or("", PathAndQuery::as_str);
     let rest = path.strip_prefix(prefix).filter(|rest| rest.is_empty() || rest.starts_with(['/', '?']));
-    // Don't strip the prefix from `/metrics`: proxies block only the unprefixed path, so this would bypass them.
+    // The metrics are not part of the site, so they have no prefix.
     let rest = rest.filter(|rest| rest.split('?').next() != Some("/metrics"));
     let Some(rest) = rest.map(|rest| if rest.starts_with('/') { rest.to_owned() } else { format!("/{rest}") }) else {
         return request;
@@ -157,7 +157,7 @@ impl Server {
 
     /// All routes. If the site has a path prefix, they work with and without it, because some proxies strip it.
     pub fn router(&self) -> Router {
-        self.finish(self.public_routes().merge(routes::metrics()))
+        self.finish(self.public_routes().merge(routes::private_metrics()))
     }
 
     fn public_routes(&self) -> Router<App> {

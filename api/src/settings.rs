@@ -12,7 +12,7 @@ use tokio::sync::watch;
 
 pub use crate::auth::turn::{BuiltInTurn, Turn};
 use crate::auth::{Issuer, Keyring, Provider, SamlProvider, TokenKeys};
-pub use crate::client_address::parse_proxy;
+pub use crate::client_address::{is_public, parse_proxy};
 pub use crate::limits::rate::Limits;
 use crate::ports::converter::Converter;
 use crate::ports::ldap::Ldap;

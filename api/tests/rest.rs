@@ -449,6 +449,16 @@ async fn the_web_client_is_served_under_a_strict_policy() {
 }
 
 #[tokio::test]
+async fn no_proxy_passes_the_metrics_on() {
+    let world = World::new();
+    for name in ["x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "forwarded", "x-real-ip", "via"] {
+        let mut forwarded = request("GET", "/metrics", None, None);
+        forwarded.headers_mut().insert(name, "10.0.0.7".parse().unwrap());
+        assert_eq!(world.send(forwarded).await.status, StatusCode::NOT_FOUND, "{name}");
+    }
+}
+
+#[tokio::test]
 async fn the_client_package_has_its_version_in_its_name() {
     let (world, name) = (World::new(), concat!("plenary-client-", env!("CARGO_PKG_VERSION"), ".tgz"));
     let versioned = world.ask("HEAD", &format!("/client/{name}"), None, None).await;

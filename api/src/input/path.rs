@@ -10,7 +10,7 @@ use plenary_directory::model::{MeetingId, RecordingId};
 
 use super::text;
 
-/// The first segments of the API paths. `/metrics` is excluded, because proxies block exactly that path.
+/// The first segments of the API paths.
 const API_SEGMENTS: [&str; 10] =
     ["api", "whip", "whep", "ws", "rtc", "agent", "twirp", "livez", "readyz", "openapi.json"];
 

@@ -68,7 +68,7 @@ impl Config {
         } else if http.listen.ip().is_unspecified() && http.proxies.is_empty() {
             tracing::warn!(
                 listen = %http.listen,
-                "other machines can use plain HTTP and read /metrics: remove `http.listen` to allow only this machine"
+                "other machines can use plain HTTP: remove `http.listen` to allow only this machine"
             );
         }
         self.derive_urls();

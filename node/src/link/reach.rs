@@ -8,6 +8,7 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
+pub(crate) use plenary_api::settings::is_public;
 use sha2::{Digest, Sha256};
 use tokio::net::UdpSocket;
 
@@ -65,18 +66,6 @@ pub(crate) async fn is_reached(address: SocketAddr, token: &JoinToken) -> bool {
         }
     }
     false
-}
-
-/// Whether clients on the internet may be able to reach an address.
-pub(crate) fn is_public(ip: IpAddr) -> bool {
-    match ip.to_canonical() {
-        IpAddr::V4(ip) => {
-            // RFC 6598: 100.64.0.0/10 is for carrier-grade NAT, and VPNs use it too.
-            let is_shared = matches!(ip.octets(), [100, 64..128, ..]);
-            !(ip.is_private() || ip.is_loopback() || ip.is_link_local() || is_shared)
-        }
-        IpAddr::V6(ip) => !(ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local()),
-    }
 }
 
 /// Whether other machines can reach an address, but only from the same network.

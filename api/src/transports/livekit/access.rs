@@ -16,7 +16,7 @@ use crate::app::App;
 use crate::auth::DEFAULT_TENANT;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::credential::Credential;
-use crate::client_address::ClientAddress;
+use crate::client_address::{ClientAddress, is_forwarded};
 use crate::http::caller::{count_anonymous, count_request};
 use crate::http::problem::{Code, Problem};
 
@@ -141,10 +141,8 @@ fn is_local(headers: &HeaderMap, ClientAddress(address): ClientAddress) -> bool 
         })
     };
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
-    let is_forwarding =
-        |name: &str| matches!(name, "forwarded" | "via" | "x-real-ip") || name.starts_with("x-forwarded-");
     address.is_some_and(|address| address.to_canonical().is_loopback())
-        && !headers.keys().any(|name| is_forwarding(name.as_str()))
+        && !is_forwarded(headers)
         && text(HOST).is_some_and(|host| is_loopback(&format!("http://{host}")))
         && text(ORIGIN).is_none_or(is_loopback)
 }
