@@ -122,7 +122,7 @@ async fn a_prepared_poll_that_was_only_tried_out_is_a_draft_again() {
 
 #[tokio::test]
 async fn a_poll_for_a_date_never_opens_with_its_creation() {
-    let mut course = course(json!({})).await;
+    let course = course(json!({})).await;
     course.begin(&["host", "kim"]).await;
     let mut new = json!({"question": "Exam", "options": ["a", "b"], "planned_for": DATE});
     assert_eq!(course.host("POST", "/polls", new.clone()).await["status"], "draft");

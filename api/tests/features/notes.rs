@@ -116,9 +116,9 @@ async fn text_that_an_undo_restores_keeps_its_author() {
             erase(&lesson, "ada").await;
             assert_eq!(export(&lesson, "host", &host.notes).await, format!("{}\n", added.trim()));
             host.client.until("the erasure", |frame| frame["erasures"] == 1).await;
-            let exported =
-                lesson.server.world.ask("GET", "/api/me/export", Some(&lesson.server.world.token("host")), None);
-            assert_eq!(exported.await.json()["data"]["notes"][0]["text"], added);
+            let world = &lesson.server.world;
+            let exported = world.ask("GET", "/api/me/export", Some(&world.token("host")), None).await;
+            assert_eq!(exported.json()["data"]["notes"][0]["text"], added);
         }
     }
 }
