@@ -2,6 +2,7 @@
 //! another node can continue them.
 
 pub(crate) mod agent;
+mod caller_id;
 pub(crate) mod dialog;
 pub(crate) mod framing;
 mod message;

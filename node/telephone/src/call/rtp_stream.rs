@@ -160,12 +160,13 @@ impl RtpStream {
             || is_free && self.media.trunk_sends && (is_same_host || self.media.srtp.is_some())
     }
 
-    /// The next packet with sound, and whether any before it were lost.
+    /// The next packet with sound, and whether any before it were lost. What a trunk sends while it holds the call is its
+    /// music, which is dropped.
     pub(super) fn poll_speech(&mut self, now: Instant) -> Option<(Codec, RtpPacket, bool)> {
         loop {
             let (packet, follows_loss) = self.reordering.pop(now)?;
             self.has_loss |= follows_loss;
-            if let Some(codec) = Codec::of(packet.payload_type) {
+            if let Some(codec) = Codec::of(packet.payload_type).filter(|_| self.media.is_two_way()) {
                 return Some((codec, packet, std::mem::take(&mut self.has_loss)));
             }
         }
@@ -250,6 +251,23 @@ mod tests {
         let sources = ["192.0.2.9:1", "192.0.2.1:1", "192.0.2.1:4000", "192.0.2.1:1"];
         let destinations = sources.map(|source| destination_after(&mut stream, source).unwrap());
         assert_eq!(destinations, ["192.0.2.1:4000", "192.0.2.1:1", "192.0.2.1:4000", "192.0.2.1:4000"]);
+    }
+
+    #[test]
+    fn nothing_counts_as_speech_during_any_kind_of_hold() {
+        let (mut stream, mut writer) = (stream("192.0.2.1"), RtpWriter::new(None, 1, 0));
+        let (now, source) = (stream.started, stream.media.remote);
+        let mut is_heard = |address: &str, direction: &str| {
+            let sdp =
+                format!("v=0\no=- 1 1 IN IP4 192.0.2.1\nc=IN IP4 {address}\nm=audio 4000 RTP/AVP 0\na={direction}\n");
+            stream.renegotiate(now, MediaPlan::read(&sdp, [0; 30], false).unwrap());
+            stream.handle_datagram(now, source, &writer.write(0, false, 0, &[0]));
+            stream.poll_speech(now + PAUSE).is_some()
+        };
+        let direct = ["sendonly", "inactive", "recvonly"].map(|direction| ("192.0.2.1", direction));
+        for (address, direction) in direct.into_iter().chain([("0.0.0.0", "sendrecv")]) {
+            assert_eq!([is_heard(address, direction), is_heard("192.0.2.1", "sendrecv")], [false, true], "{direction}");
+        }
     }
 
     #[test]

@@ -7,10 +7,11 @@ use plenary_media::plain_rtp::MasterKey;
 use serde::{Deserialize, Serialize};
 use sipx_sip::{HeaderName, Headers, Host, Method, Request, Uri};
 
+use super::caller_id;
 use super::message::{self, Draft, Fields};
 use super::sdp::MediaPlan;
 use crate::random::Random;
-use crate::trunk::{Flow, Transport, Trunk, digits, host_text};
+use crate::trunk::{Flow, Transport, Trunk, host_text};
 
 /// A dialog is stored for a takeover, so its size is limited. One with four routes has about 1,500 bytes.
 const MAX_BYTES: usize = 6_000;
@@ -23,6 +24,9 @@ pub struct Dialog {
     pub language: String,
     /// The caller's number, masked.
     pub name: String,
+    /// The part of the number by which a block recognises it. `None` if it is withheld.
+    #[serde(default)]
+    pub number: Option<String>,
     /// `None` until the trunk has answered this node's first offer.
     pub media: Option<MediaPlan>,
     pub(super) call_id: String,
@@ -68,7 +72,7 @@ impl Dialog {
         let peer = address_in(trunk, first_hop, source.transport).unwrap_or(sender);
         let named = first_hop.host().filter(|host| matches!(host, Host::Name(_))).map(host_text);
         let number = [&invite.uri, &to.uri].into_iter().find_map(|uri| trunk.number(&message::user(uri)));
-        let is_private = message::tokens(headers, &HeaderName::Privacy).iter().any(|kind| kind != "none");
+        let calling = caller_id::number(headers, &from);
         // Without a tag in `To`, this side's re-INVITE would start a new call.
         let is_token = |tag: &&[u8]| {
             !tag.is_empty() && tag.iter().all(|byte| byte.is_ascii_graphic() && !b"\",;<>".contains(byte))
@@ -77,7 +81,8 @@ impl Dialog {
         Some(Self {
             trunk: trunk.name.clone(),
             language: number.or_else(|| trunk.numbers.first()).map(|one| one.language.clone()).unwrap_or_default(),
-            name: masked(&if is_private { String::new() } else { message::user(&from.uri) }),
+            name: caller_id::masked(calling.as_deref().unwrap_or_default()),
+            number: calling.as_deref().map(caller_id::comparable),
             media: None,
             call_id: message::value(headers, &HeaderName::CallId)?,
             own_tag: random.token(),
@@ -130,20 +135,4 @@ fn address_in(trunk: &Trunk, uri: &Uri, transport: Transport) -> Option<SocketAd
     let Host::Ip(ip) = uri.host()? else { return None };
     let port = uri.port().unwrap_or_else(|| transport.default_port());
     (trunk.has(*ip) && Transport::of(uri) == Some(transport)).then(|| SocketAddr::new(*ip, port))
-}
-
-/// Shows the last four digits, and at most half of a short extension.
-fn masked(number: &str) -> String {
-    let digits = digits(number);
-    format!("•••• {}", &digits[digits.len() - (digits.len() / 2).min(4)..]).trim_end().to_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_name_never_has_more_than_half_of_the_number() {
-        assert_eq!(["+1-555-010-1234", "4711", "anonymous"].map(masked), ["•••• 1234", "•••• 11", "••••"]);
-    }
 }

@@ -87,6 +87,11 @@ impl MediaPlan {
         Err(mismatch)
     }
 
+    /// False while the call is on hold.
+    pub(crate) const fn is_two_way(&self) -> bool {
+        self.trunk_sends && self.trunk_receives
+    }
+
     /// This node's m-lines in an answer.
     pub(super) fn answer(&self, port: u16) -> String {
         let direction = match (self.trunk_receives, self.trunk_sends) {

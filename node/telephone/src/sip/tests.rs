@@ -23,6 +23,8 @@ struct Node {
     events: Vec<AgentOutput>,
     /// The node's tag in the call.
     tag: String,
+    /// The caller's address.
+    from: String,
 }
 
 struct Capacity(Option<u16>);
@@ -73,6 +75,7 @@ impl Node {
             sent: Vec::new(),
             events: Vec::new(),
             tag: String::new(),
+            from: text("\"Ada\" <sip:+15550104711@example.org>"),
         }
     }
 
@@ -119,9 +122,9 @@ impl Node {
     fn request(&mut self, method: &str, sequence: u32, fields: &str, body: &str) -> String {
         let head = format!(
             "{method} sip:5550101@203.0.113.1 SIP/2.0\nVia: SIP/2.0/UDP {PBX};branch=z9hG4bK{method}{sequence}\nMax-Forwards: 70\n\
-             From: \"Ada\" <sip:+15550104711@example.org>;tag=a\nTo: <sip:5550101@example.org>{}\nCall-ID: call\n\
+             From: {};tag=a\nTo: <sip:5550101@example.org>{}\nCall-ID: call\n\
              CSeq: {sequence} {method}\nContact: <sip:ada@10.0.0.9>\n{fields}",
-            self.tag
+            self.from, self.tag
         );
         self.receive(&with_body(&head, body))
     }
@@ -189,6 +192,40 @@ fn an_invite_without_an_offer_gets_one_and_a_withheld_number_stays_hidden() {
     assert!(node.call("Privacy: id\n", "", OFFER).contains("RTP/AVP 9 8 0 101\r\n"));
     let (_, dialog) = node.confirmed();
     assert_eq!((dialog.name.as_str(), dialog.media.unwrap().remote.port()), ("••••", 4000));
+}
+
+#[test]
+fn a_number_is_withheld_if_any_header_says_so() {
+    const FROM: &str = "\"Ada\" <sip:+15550104711@example.org>";
+    let caller = |from: &str, fields: &str| {
+        let mut node = Node::new(1);
+        node.from = from.to_owned();
+        node.call(fields, OFFER, "");
+        let (_, dialog) = node.confirmed();
+        (dialog.name, dialog.number)
+    };
+    let party = |parameters: &str| format!("Remote-Party-ID: {FROM};party=calling;{parameters};screen=yes\n");
+    let withheld = ("••••".to_owned(), None);
+    let by_party = ["privacy=full", "privacy=uri", "Privacy = \"name,uri\"", "privacy=full-network"].map(party);
+    let by_header =
+        ["Privacy: id", "Privacy: user;critical", "privacy: header", "Anonymity: full", "Proxy-Require: privacy"];
+    let by_header = by_header.into_iter().chain(["RPID-Privacy: party=calling;rpi-privacy=full"]);
+    for fields in by_header.map(|line| format!("{line}\n")).chain(by_party) {
+        assert_eq!(caller(FROM, &fields), withheld, "{fields}");
+    }
+    for from in [
+        "\"Anonymous\" <sip:+15550104711@example.org>",
+        "Restricted <tel:+15550104711>",
+        "<sip:+15550104711@anonymous.invalid>",
+        "<sip:anonymous@example.org>",
+        "<sip:+266696687@example.org>",
+        "<sip:0000000000@example.org>",
+    ] {
+        assert_eq!(caller(from, &format!("P-Asserted-Identity: {FROM}\n")), withheld, "{from}");
+    }
+    for fields in ["Privacy: none\n", "Anonymity: off\n", &party("privacy=off")] {
+        assert_eq!(caller(FROM, fields), ("•••• 4711".to_owned(), Some("550104711".to_owned())), "{fields}");
+    }
 }
 
 #[test]
