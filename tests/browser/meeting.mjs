@@ -333,13 +333,14 @@ async function lockAndBlock({ ada, bob, dan, eve }) {
 
   await choose(ada, 'Eve', 'block');
   await ada.getByTestId('confirm').click();
-  await eve.getByTestId('rejoin').click();
-  await eve.getByTestId('join').click();
-  await eve.getByTestId('error').getByText("You can't join this meeting").waitFor();
+  await eve.getByText('The host removed you from the meeting').waitFor();
+  await eve.reload();
+  await eve.getByText("You can't join this meeting").waitFor();
   await ada.getByTestId('blocked').locator('summary').click();
   await picture('blocked', { desktop: ada });
   await ada.getByRole('button', { name: 'Unblock Eve' }).click();
   await ada.getByTestId('blocked').waitFor({ state: 'detached' });
+  await eve.reload();
   await Promise.all([knock(dan, 'Dan'), knock(eve, 'Eve')]);
   await ada.getByTestId('waiting-room').getByText('Waiting to join (2)').waitFor();
   await picture('people-waiting', hosts, panel('people'));

@@ -84,6 +84,28 @@ test('after a reload, a guest passes password, waiting room and lock as the same
   await ada.context().close();
 });
 
+test('a blocked guest stays out in every tab of their browser, until a host unblocks them', async () => {
+  const { url, token, asHost } = await startMeeting();
+  const gus = await join(await openTab(url), 'Gus');
+  const id = await participantOf(gus);
+  const checked = gus.waitForResponse((response) => response.url().endsWith('/preview'));
+  await asHost('DELETE', '/participants', { participant_ids: [id], block: true });
+  await (await checked).finished();
+  await gus.getByText('The host removed you from the meeting').waitFor();
+  assert.equal(await gus.locator('[data-testid=rejoin], [data-testid=forget-me]').count(), 0);
+
+  await gus.reload();
+  const tab = await openTab(url, gus);
+  for (const page of [gus, tab]) await page.getByText("You can't join this meeting").waitFor();
+  await join(await openTab(`${url}#token=${token}`, gus), 'Host');
+
+  await asHost('DELETE', `/blocked/${id}`);
+  await gus.reload();
+  await join(gus, 'Gus');
+  assert.deepEqual(gus.faults, []);
+  await gus.context().close();
+});
+
 test("a host's link bypasses the password until they revoke it", async () => {
   const { url, token } = await startMeeting({ meeting_password: 'sesame' });
   const host = await join(await openTab(`${url}#token=${token}`), 'Host');

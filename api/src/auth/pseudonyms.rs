@@ -27,6 +27,11 @@ impl Pseudonyms {
         self.hash(&format!("meeting\0{meeting}\0{address}"))
     }
 
+    /// The pseudonym of a caller's number within one meeting.
+    pub(crate) fn of_number_in(&self, meeting: MeetingId, number: &str) -> Pseudonym {
+        self.hash(&format!("number\0{meeting}\0{number}"))
+    }
+
     /// The pseudonym of a guest's network address in a tenant's audit trail.
     pub(crate) fn of_address_for(&self, tenant: &TenantId, address: ClientAddress) -> Pseudonym {
         self.hash(&format!("audit\0{tenant}\0{address}"))

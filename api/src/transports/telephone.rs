@@ -79,11 +79,12 @@ impl Callers {
         Self { app, rest }
     }
 
-    /// Adds a new guest to the meeting with this code. Wrong codes are not limited here.
+    /// Adds a new guest to the meeting with this code. Wrong codes are not limited here. `number` is the same for all
+    /// calls from one telephone, and `None` if it is withheld.
     ///
     /// # Errors
     /// Why the caller does not get in.
-    pub async fn join(&self, code: &str, name: String) -> Result<Seat, Refusal> {
+    pub async fn join(&self, code: &str, name: String, number: Option<&str>) -> Result<Seat, Refusal> {
         let (app, code) = (&self.app, TelephoneCode::parse(code).ok_or(Refusal::UnknownCode)?);
         // The code may just have been made or replaced on another node.
         app.directory().read_linearizable().await?;
@@ -95,6 +96,7 @@ impl Callers {
             // Callers count as one network, which bounds the records that they leave behind.
             network: Some(app.pseudonyms.of_address_in(id, ClientAddress::default())),
             is_telephone: true,
+            number: number.filter(|_| state.cluster_version() >= 7).map(|one| app.pseudonyms.of_number_in(id, one)),
             ..Device::default()
         };
         let command = Command::JoinMeeting {

@@ -278,6 +278,29 @@ async fn a_declined_person_who_has_left_cannot_return() {
 }
 
 #[tokio::test]
+async fn a_person_who_is_declined_in_the_call_stays_until_they_leave_and_returns_only_once_approved() {
+    let lesson = webinar("automatic").await;
+    lesson.register(ZOE).await;
+    lesson.host("POST", "/start", json!({})).await;
+    let link = lesson.latest_link(ZOE);
+    let joined = lesson.join_with(&link).await.json()["data"].take();
+    let world = &lesson.server.world;
+    let ask = async |path: &str, token: &str| {
+        let path = format!("/api/meeting/{}/{path}", lesson.id);
+        world.ask("POST", &path, joined[token].as_str(), Some(&json!({}))).await
+    };
+    world.connect(&lesson.id, joined["participant_id"].as_str().unwrap()).await;
+    lesson.host("PATCH", "/registrations", json!({"emails": [ZOE], "status": "declined"})).await;
+    assert_eq!(ask("join", "rejoin_token").await.status, 200, "a reload");
+    assert_eq!(ask("leave", "access_token").await.status, 200);
+    assert_eq!(lesson.join_with(&link).await.code(), "REGISTRATION_REQUIRED");
+    assert_eq!(ask("join", "rejoin_token").await.code(), "REGISTRATION_REQUIRED");
+    assert_ne!(lesson.signal(&joined).await.1["type"], "joined");
+    lesson.host("PATCH", "/registrations", json!({"emails": [ZOE], "status": "approved"})).await;
+    assert_eq!(lesson.join_with(&link).await.json()["data"]["status"], "live");
+}
+
+#[tokio::test]
 async fn a_password_cannot_close_a_registration_unnoticed() {
     let lesson = webinar("automatic").await;
     for change in [json!({"meeting_password": "secret-owl"}), json!({"guests_allowed": false})] {

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+mod blocks;
 mod invitations;
 mod secrecy;
 
@@ -44,7 +45,7 @@ async fn enter(lesson: &Lesson, code: &str) -> Caller {
 }
 
 async fn refusal(lesson: &Lesson, code: &str) -> Option<Refusal> {
-    lesson.server.callers.join(code, MASKED.to_owned()).await.err()
+    lesson.server.callers.join(code, MASKED.to_owned(), None).await.err()
 }
 
 async fn until(lesson: &Lesson, id: &str, holds: impl Fn(&Participant) -> bool) {
@@ -410,13 +411,13 @@ async fn a_policy_opens_new_meetings_and_can_forbid_callers() {
     let visit = succeed(world, "POST", "me/room/open", Some(&teacher), json!({})).await;
     let visit =
         succeed(world, "GET", &format!("meeting/{}", text(&visit["meeting_id"])), Some(&teacher), Value::Null).await;
-    assert!(server.callers.join(&text(&visit["telephone"]["code"]), MASKED.to_owned()).await.is_ok());
+    assert!(server.callers.join(&text(&visit["telephone"]["code"]), MASKED.to_owned(), None).await.is_ok());
 
     policy["denied_rights"] = json!({"other_roles": ["admit_callers"]});
     let saved = as_admin(world, "PUT", "policy", policy).await;
     assert_eq!(saved["policy"]["denied_rights"]["other_roles"], json!(["admit_callers"]));
     assert!(!may_admit().await);
-    assert_eq!(server.callers.join(&code, MASKED.to_owned()).await, Err(Refusal::UnknownCode));
+    assert_eq!(server.callers.join(&code, MASKED.to_owned(), None).await, Err(Refusal::UnknownCode));
     assert_eq!(create(json!({})).await["data"].as_object().unwrap().get("telephone_enabled"), None);
     assert_eq!(create(json!({"telephone_enabled": true})).await["errors"][0]["code"], "admit_callers");
 }

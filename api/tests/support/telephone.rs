@@ -23,7 +23,12 @@ pub(crate) struct Caller {
 
 impl Caller {
     pub(crate) async fn dial(callers: &Callers, code: &str) -> Result<Self, Refusal> {
-        Self::connect(callers, callers.join(code, MASKED.to_owned()).await?, false).await
+        Self::dial_from(callers, code, None).await
+    }
+
+    /// `None` is a withheld number.
+    pub(crate) async fn dial_from(callers: &Callers, code: &str, number: Option<&str>) -> Result<Self, Refusal> {
+        Self::connect(callers, callers.join(code, MASKED.to_owned(), number).await?, false).await
     }
 
     pub(crate) async fn connect(callers: &Callers, seat: Seat, muted: bool) -> Result<Self, Refusal> {

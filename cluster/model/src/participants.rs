@@ -101,6 +101,8 @@ pub struct Device {
     pub has_typed_name: bool,
     /// Whether the participant is a caller. No request can set this, unlike `platform`.
     pub is_telephone: bool,
+    /// The pseudonym of a caller's number; different in each meeting. `None` if the number is withheld.
+    pub number: Option<Pseudonym>,
 }
 
 impl Device {
@@ -306,6 +308,10 @@ pub struct Participant {
     /// If the person was blocked at the time of their erasure, the pseudonyms of their user id and email addresses.
     /// These keep the block in force until a host lifts it.
     pub blocked_as: Vec<Pseudonym>,
+    /// Whether a host blocked them before they first connected, rather than only denying them entry.
+    pub is_blocked_before_entry: bool,
+    /// Whether they were absent when a webinar stopped hiding its attendees, and have not connected since.
+    pub stays_hidden: bool,
     /// Log index of the last change to this record.
     pub revision: u64,
 }

@@ -1700,6 +1700,8 @@ export interface MeetingPreview {
   has_ended: boolean;
   /** The name of the meeting's creator. */
   host_name: string | null;
+  /** Present, and `true`, if a host has blocked the caller, or the participant of their rejoin token. */
+  is_blocked?: boolean;
   /** The caller is a host or co-host. */
   is_host: boolean;
   /** The caller is signed in, or sent a valid rejoin token. */

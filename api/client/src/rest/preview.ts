@@ -10,6 +10,8 @@ export interface MeetingPreview {
   signedIn: boolean;
   /** We are signed in, or have a valid rejoin token. */
   isKnown: boolean;
+  /** A host has blocked us, or the participant of our rejoin token. */
+  isBlocked?: true;
   /** Our participant in the meeting, with their recording consent. With `keepsName`, a join ignores a new name. */
   participant:
     | {
@@ -76,6 +78,7 @@ export function previewOf(data: Received<Sent>): MeetingPreview {
     hasEnded: data.has_ended === true,
     signedIn: data.signed_in === true,
     isKnown: data.is_known !== false,
+    ...(data.is_blocked === true && { isBlocked: data.is_blocked }),
     participant,
     ...(data.denied && { denied: data.denied.filter((name) => name !== undefined) }),
     ...(typeof data.account_name === 'string' && { accountName: data.account_name }),

@@ -17,8 +17,8 @@ pub(crate) fn endpoints() -> [Endpoint; 2] {
     let manage = Access::Member(Action::ManagePeople);
     [
         Endpoint::get("/api/meeting/{meeting_id}/blocked", "List blocked people", manage, list).description(
-            "People without an account are listed only if they were invited by email. Other guests can join \
-                again as new participants, so only a waiting room or a lock keeps them out. People whose data was \
+            "A block refuses a person's user, personal link, rejoin token and telephone number. Only a waiting room \
+                or a lock keeps out a guest who comes with none of these. People whose data was \
                 erased stay blocked, and are listed without their name.",
         ),
         Endpoint::delete("/api/meeting/{meeting_id}/blocked/{participant_id}", "Unblock a person", manage, unblock)

@@ -11,14 +11,14 @@ use plenary_directory::model::{
     Device, KeyId, Meeting, MeetingId, MeetingStatus, NameSource, Participant, ParticipantId, ParticipantStatus,
     Permission, Role, Timestamp, UserKind,
 };
-use plenary_directory::state::{Applied, Command, State};
+use plenary_directory::state::{Applied, Command, Rejection, State};
 use uuid::Uuid;
 
 use self::admission::{JoinDecision, check_join, check_join_in};
 use self::view::MeetingAccess;
 use super::audience::{Audience, TOO_MANY_VIEWERS, VIEWER_RETRY_AFTER};
 use super::refusals;
-use super::rejoin::Joiner;
+use super::rejoin::{Joiner, is_blocked};
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
 use crate::auth::password_link::is_password_link;
@@ -62,7 +62,10 @@ pub(crate) async fn join(
     let rejoin = joiner.rejoin().cloned();
     let earlier_name = match &rejoin {
         Some(rejoin) => {
-            let state = rejoin_token::check(&app, id, rejoin).await?;
+            let state = rejoin_token::check(&app, id, rejoin).await.map_err(|problem| {
+                let is_blocked = is_blocked(&app, &app.directory().read_local(), id, rejoin);
+                if is_blocked { Rejection::ParticipantRemoved.into() } else { problem }
+            })?;
             state.participant(id, rejoin.participant).map(|record| record.name.clone())
         }
         None => None,

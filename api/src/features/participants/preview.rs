@@ -20,7 +20,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::join::{account_name, check_second_device};
-use super::rejoin::{Joiner, is_back, standing_of_joiner};
+use super::rejoin::{Joiner, is_back, is_blocked, standing_of_joiner};
 use super::view::denied_permission;
 use crate::app::App;
 use crate::auth::credential::Credential;
@@ -53,6 +53,9 @@ pub(crate) struct MeetingPreview {
     is_known: bool,
     /// The caller is a host or co-host.
     is_host: bool,
+    /// Present, and `true`, if a host has blocked the caller, or the participant of their rejoin token.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_blocked: bool,
     /// The caller's existing participant record.
     participant: Option<OwnParticipant>,
     /// The short code to pass on. For a visit to a personal room, it is the room's code.
@@ -131,6 +134,7 @@ pub(super) async fn read(
     consistency: Consistency,
     headers: HeaderMap,
 ) -> Result<ApiResponse<MeetingPreview>, Problem> {
+    let sent = joiner.rejoin().cloned();
     let joiner = without_invalid_token(&app, id, joiner).await?;
     let exists = |state: &State| state.meeting(id).map(drop).ok_or_else(Problem::meeting_not_found);
     let state = find_state(&app, consistency, exists).await?;
@@ -143,7 +147,9 @@ pub(super) async fn read(
     let address = invitation.and_then(|token| app.tokens.verify_invited(token, id));
     let invitee = address.and_then(|address| User::invited_at(&state, meeting, &address));
     let by_link = invitee.as_ref().filter(|_| !own.belongs()).map(|guest| guest.standing(&state, meeting));
-    let standing = by_link.unwrap_or(own);
+    let blocked = sent.as_ref().filter(|rejoin| is_blocked(&app, &state, id, rejoin));
+    let by_token = blocked.map(|rejoin| standing_of_joiner(&app, &state, meeting, rejoin.user.as_ref(), Some(rejoin)));
+    let standing = by_token.or(by_link).unwrap_or(own);
     let mut visitor = Visitor::new(meeting, &joiner, &standing);
     let link = invitation.map(|secret| Credential::PasswordLink(secret, meeting, &app.tokens));
     if visitor.needs_password && link.is_some_and(|link| link.check(&state, app.services.clock.now()).is_ok()) {
@@ -158,6 +164,7 @@ pub(super) async fn read(
         signed_in: joiner.is_signed_in(),
         is_known: !matches!(joiner, Joiner::Guest),
         is_host: visitor.is_host,
+        is_blocked: standing.is_blocked(),
         participant: record.map(|own| {
             let consent = state.consent(id, own.id).map(|consent| consent_name(consent.answer));
             OwnParticipant {

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use plenary_directory::model::{KeyId, Meeting, Participant, Timestamp};
+use plenary_directory::model::{KeyId, Meeting, MeetingId, Participant, Timestamp};
 use plenary_directory::state::{Place, Standing, State};
 
 use crate::app::App;
+use crate::auth::credential::{Credential, End};
 use crate::auth::join_link::is_link_token;
 use crate::auth::{Rejoin, User, parse_key};
 use crate::http::caller::{MaybeCaller, bearer_token, count_request};
@@ -121,6 +122,18 @@ pub(crate) fn standing_of_joiner<'s>(
     }
     let record = rejoin.and_then(|rejoin| state.participant(meeting.id, rejoin.participant));
     record.map_or_else(|| state.anonymous_standing(meeting), |record| state.standing_of(meeting, record))
+}
+
+/// Whether a rejoin token is that of somebody who is blocked. Unlike the holders of other ended tokens, they must not be
+/// told to join without it.
+pub(super) fn is_blocked(app: &App, state: &State, id: MeetingId, rejoin: &Rejoin) -> bool {
+    let record = state.participant(id, rejoin.participant).filter(|one| rejoin.meeting == id && state.is_blocked(one));
+    // The records of a removed account look like a block, and a new invitation lifts one.
+    let end = || Credential::RejoinToken(rejoin, record).check(state, app.services.clock.now());
+    let standing = |meeting| standing_of_joiner(app, state, meeting, rejoin.user.as_ref(), Some(rejoin));
+    record.is_some()
+        && end() != Err(End::PasswordChange)
+        && state.meeting(id).is_some_and(|meeting| standing(meeting).is_blocked())
 }
 
 /// Whether a join continues an admission, and so needs neither an account nor the password. A user whose page reloads

@@ -112,12 +112,24 @@ impl Scene {
         format!("/recordings/{id}")
     }
 
+    async fn assert_blocked(&self, who: &Joined) {
+        let token = who.rejoin_token.as_str();
+        for body in [json!({}), json!({"participant_name": "Other"}), json!({"audience": true})] {
+            assert_eq!(self.ask(Some(token), "POST", "/join", body).await.code(), "ACCESS_DENIED");
+        }
+        assert_eq!(self.get(token, "/recordings").await.code(), "INVALID_TOKEN");
+        let preview = data(&self.get(token, "/preview").await);
+        assert_eq!((&preview["is_blocked"], &preview["meeting_name"]), (&json!(true), &Value::Null));
+        assert!(self.as_host("GET", "/blocked", Value::Null).await.to_string().contains(&who.participant));
+    }
+
     async fn assert_ended(&self, who: &Joined) {
         let token = who.rejoin_token.as_str();
         assert_eq!(self.ask(Some(token), "POST", "/join", json!({})).await.code(), "INVALID_TOKEN");
         assert_eq!(self.get(token, "/recordings").await.code(), "INVALID_TOKEN");
         let preview = data(&self.get(token, "/preview").await);
         assert_eq!((&preview["is_known"], &preview["participant"]), (&json!(false), &Value::Null));
+        assert_eq!(preview.get("is_blocked"), None);
     }
 }
 
@@ -269,14 +281,31 @@ async fn removal_ends_it_even_if_the_person_comes_back() {
         let (ada, bob) = (scene.enter(None).await, scene.enter(Some(&bobs)).await);
         let removal = json!({"participant_ids": [ada.participant, bob.participant], "block": block});
         scene.as_host("DELETE", "/participants", removal).await;
-        scene.assert_ended(&ada).await;
-        if block {
-            scene.as_host("DELETE", &format!("/blocked/{}", bob.participant), json!({})).await;
+        for who in [&ada, &bob].into_iter().filter(|_| block) {
+            scene.assert_blocked(who).await;
+            scene.as_host("DELETE", &format!("/blocked/{}", who.participant), json!({})).await;
         }
+        scene.assert_ended(&ada).await;
         let back = scene.enter(Some(&bobs)).await;
         scene.assert_ended(&bob).await;
         assert_eq!(scene.rejoin(&back).await.participant, bob.participant);
     }
+}
+
+#[tokio::test]
+async fn a_waiting_guest_can_be_blocked_but_one_who_is_only_denied_may_ask_again() {
+    let scene = Scene::new(json!({"waiting_room_enabled": true})).await;
+    let knock = async || {
+        let guest = scene.join(None, json!({"participant_name": "Ada"})).await;
+        scene.world.wait_for_host(&scene.meeting, &guest.participant).await;
+        guest
+    };
+    let (denied, blocked) = (knock().await, knock().await);
+    scene.as_host("POST", "/waiting-room/deny", json!({"participant_ids": [denied.participant]})).await;
+    scene.as_host("DELETE", "/participants", json!({"participant_ids": [blocked.participant]})).await;
+    scene.assert_ended(&denied).await;
+    scene.assert_blocked(&blocked).await;
+    assert_eq!(scene.as_host("GET", "/blocked", Value::Null).await["total_count"], 1);
 }
 
 #[tokio::test]

@@ -164,9 +164,12 @@ function roles(context: Context, member: Member): MenuAction[] {
 
 function removals(context: Context, member: Member): MenuAction[] {
   const { hostControls } = context.moderation;
-  const { id, guest } = member;
+  const { id } = member;
   const name = context.roster.nameOf(member);
-  const hint = guest === true ? menuText.guestsReturn : menuText.blockedStay;
+  const isGuest = member.guest === true || member.unverified === true;
+  const { settings } = context.permissions;
+  const offersWaitingRoom =
+    isGuest && !settings.waiting_room && !settings.policy?.locked.includes('waiting_room_enabled');
   const remove: MenuAction = {
     name: 'remove',
     label: menuText.remove,
@@ -176,8 +179,6 @@ function removals(context: Context, member: Member): MenuAction[] {
     hint: menuText.canReturn,
     run: () => hostControls.remove(id),
   };
-  // Each call is a new guest, so a block would have no effect.
-  if (member.telephone === true) return [remove];
   return [
     remove,
     {
@@ -186,8 +187,16 @@ function removals(context: Context, member: Member): MenuAction[] {
       icon: 'block',
       isSevere: true,
       question: menuText.blockQuestion(name),
-      hint,
-      run: () => hostControls.remove(id, { block: true }),
+      hint: member.telephone === true ? menuText.callerBlocked : isGuest ? menuText.guestBlocked : menuText.blockedStay,
+      option: offersWaitingRoom ? menuText.useWaitingRoom : undefined,
+      run: async (_, usesWaitingRoom) => {
+        // First, so that they can't slip in between the two.
+        try {
+          if (usesWaitingRoom) await hostControls.setWaitingRoom(true);
+        } finally {
+          await hostControls.remove(id, { block: true });
+        }
+      },
     },
   ];
 }

@@ -2,7 +2,7 @@
   // A meeting's page. It checks whether the user can join, and as whom. It then shows `PreJoin`, the call, and finally
   // why the call ended.
   import { hasWebRtc } from '@plenary/client';
-  import { onMount } from 'svelte';
+  import { onMount, untrack } from 'svelte';
 
   import type { Call } from '../call/call.svelte';
   import { DeviceSetup } from '../call/devices/setup';
@@ -67,10 +67,15 @@
   /** Whether to build the call's view ahead of the join. */
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
+  const wasRemoved = $derived(call?.phase === 'ended' && call.close?.code === 'removed');
+  let isRemovalChecked = $state(false);
+  /** The user is blocked, or may turn out to be. */
+  const isShutOut = $derived(entry.isBlocked || (wasRemoved && !isRemovalChecked));
   const mayJoin = $derived(
     hasWebRtc() &&
       entry.step === 'ready' &&
       !entry.hasEnded &&
+      !entry.isBlocked &&
       !registers &&
       call?.phase !== 'ended' &&
       !call?.waitsAgain,
@@ -94,7 +99,8 @@
   // Before `PreJoin` is created, which would rejoin.
   $effect.pre(() => {
     if (interrupted === undefined || entry.step === 'checking') return;
-    const needsUser = entry.step !== 'ready' || needsSecret || !canResume(interrupted, entry.preview);
+    const needsUser =
+      entry.step !== 'ready' || entry.isBlocked || needsSecret || !canResume(interrupted, entry.preview);
     if (needsUser || failedToLoad || (call && call.phase !== 'idle')) interrupted = undefined;
   });
   $effect(() => {
@@ -109,6 +115,11 @@
     // Ask the server for recordings, since the page doesn't know of those made before a reload.
     const isOver = call?.phase === 'ended' ? call.close?.code !== 'removed' : entry.hasEnded;
     if (isOver) void entry.findRecordings();
+  });
+
+  $effect(() => {
+    if (wasRemoved) void untrack(() => entry.checkBlock()).then(() => (isRemovalChecked = true));
+    else isRemovalChecked = false;
   });
 
   function rejoin(ended: Call): void {
@@ -190,7 +201,7 @@
     </a>
   {/if}
   <ExitLink home={text.call.home} plain />
-  {#if api.person}
+  {#if api.person && !isShutOut}
     {@const words = returningText}
     <ConfirmButton
       label={words.forgetMe}
@@ -231,7 +242,7 @@
       ? [errorMessage(call.close), text.call.endedHint]
       : [text.call.over, errorMessage(call.close)]}
   <Message {title} {details}>
-    {#if !isOver}
+    {#if !isOver && !isShutOut}
       <button class="button" data-testid="rejoin" onclick={() => rejoin(call)}>{text.call.rejoin}</button>
     {/if}
     {#if left && wasHost}
@@ -253,6 +264,8 @@
   <Message title={text.errors.MEETING_ENDED} details={entry.preview?.name ?? ''}>
     {#if call}{@render waysOn(call, true)}{/if}
   </Message>
+{:else if entry.step === 'ready' && entry.isBlocked}
+  <Message title={text.errors.ACCESS_DENIED}><ExitLink /></Message>
 {:else if entry.step === 'ready' && registers}
   <Lazy
     page={import('../features/registrations/RegistrationPage.svelte')}

@@ -19,9 +19,9 @@
 
   let open = $state(false);
 
-  async function run(action: MenuAction, value: string): Promise<void> {
+  async function run(action: MenuAction, value: string, hasOption?: boolean): Promise<void> {
     try {
-      await action.run(value);
+      await action.run(value, hasOption);
     } catch (cause) {
       if (notices === undefined) throw cause;
       notices.show({ key: 'action', title: action.label, text: callErrorMessage(cause) });
@@ -50,7 +50,7 @@
         items={(typeof actions === 'function' ? actions() : actions).map((action) => ({
           ...action,
           name: `action-${action.name}`,
-          run: (value) => run(action, value),
+          run: (value, hasOption) => run(action, value, hasOption),
         }))}
         shortcuts={false}
         testid={testids.menu}

@@ -5,7 +5,7 @@
 
   interface Props {
     item: MenuItem;
-    onanswer: (value: string) => void;
+    onanswer: (value: string, hasOption: boolean) => void;
     oncancel: () => void;
   }
 
@@ -15,17 +15,18 @@
   // The prompt starts from the item's current value.
   // svelte-ignore state_referenced_locally
   let value = $state(item.value ?? '');
+  let hasOption = $state(false);
   const hasField = $derived(item.value !== undefined);
 
   $effect(() => {
-    const first = form?.querySelector<HTMLElement>('input, button');
+    const first = form?.querySelector<HTMLElement>('.text-input, button');
     first?.focus();
     if (first instanceof HTMLInputElement) first.select();
   });
 
   function submit(event: SubmitEvent): void {
     event.preventDefault();
-    if (!hasField || value.trim() !== '') onanswer(value.trim());
+    if (!hasField || value.trim() !== '') onanswer(value.trim(), hasOption);
   }
 </script>
 
@@ -35,6 +36,11 @@
     {#if hasField}<input class="text-input" bind:value maxlength="100" autocomplete="off" data-testid="answer" />{/if}
   </label>
   {#if item.hint}<p class="panel-hint">{item.hint}</p>{/if}
+  {#if item.option}
+    <label class="option flex-row">
+      <input type="checkbox" bind:checked={hasOption} data-testid="option" />{item.option}
+    </label>
+  {/if}
   <div class="control-row">
     <button type="submit" class="button small" class:danger={item.isSevere} data-testid="confirm">{item.label}</button>
     <button type="button" class="button plain small" onclick={oncancel}>{text.controls.cancel}</button>
@@ -52,5 +58,11 @@
   label {
     font-weight: 600;
     overflow-wrap: anywhere;
+  }
+
+  .option {
+    gap: 0.5rem;
+    min-height: 32px;
+    font-weight: normal;
   }
 </style>

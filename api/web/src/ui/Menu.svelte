@@ -50,10 +50,10 @@
     else asking = item;
   }
 
-  function run(item: MenuItem, value: string): void {
+  function run(item: MenuItem, value: string, hasOption = false): void {
     // Close first, because the action may move the focus elsewhere.
     close();
-    item.run(value);
+    item.run(value, hasOption);
   }
 
   function onkeydown(event: KeyboardEvent): void {
@@ -133,7 +133,7 @@
 >
   {#if asking}
     {@const item = asking}
-    <ActionQuestion {item} onanswer={(value) => run(item, value)} oncancel={close} />
+    <ActionQuestion {item} onanswer={(value, hasOption) => run(item, value, hasOption)} oncancel={close} />
   {:else}
     {@render top?.()}
     {#each groupsOf(items) as group, index (index)}

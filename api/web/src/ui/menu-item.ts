@@ -30,13 +30,15 @@ export interface MenuItem {
   hint?: string;
   /** If set, the prompt has a text field with this initial value. */
   value?: string;
-  /** Called with the entered text, if any. */
-  run: (value: string) => unknown;
+  /** If set, the prompt has a checkbox with this label, which starts unticked. */
+  option?: string | undefined;
+  /** Called with the entered text, if any, and whether the checkbox is ticked. */
+  run: (value: string, hasOption?: boolean) => unknown;
 }
 
 /** A menu item that can fail; `ActionMenu` then shows a notice. */
 export interface MenuAction extends MenuItem {
-  run: (value: string) => Promise<void> | void;
+  run: (value: string, hasOption?: boolean) => Promise<void> | void;
 }
 
 /** Splits the items wherever the group changes. */

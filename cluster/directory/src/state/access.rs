@@ -18,7 +18,8 @@ use std::cell::OnceCell;
 use super::State;
 use super::archives::people::Membership;
 use super::index::is_live;
-use crate::model::{Meeting, Participant, ParticipantStatus, Pseudonym, Role, TenantId, UserId};
+use super::records::participants::is_visible;
+use crate::model::{Meeting, Participant, ParticipantStatus, Pseudonym, RegistrationMode, Role, TenantId, UserId};
 
 /// A person, as their token or their participant record describes them.
 #[derive(Debug, Clone, Copy)]
@@ -123,8 +124,21 @@ impl State {
                 is_live(meeting)
                     && !is_sent_to_wait(meeting, record)
                     && !self.has_left_visit(meeting, record)
+                    && !self.has_left_declined(meeting, record)
                     && record.left_at.is_none_or(|left| Some(left) >= began)
             })
+    }
+
+    /// Whether somebody is out of the call, and a host has declined the registration that let them in.
+    fn has_left_declined(&self, meeting: &Meeting, record: &Participant) -> bool {
+        let is_declined = |address: &String| {
+            self.registration_requests.get(&(meeting.id, address.to_lowercase())).is_some_and(|one| one.is_declined)
+                && !meeting.invites(record.user.as_ref(), Some(address))
+        };
+        meeting.webinar.registration != RegistrationMode::Off
+            && self.cluster_version() >= 7
+            && !is_visible(record)
+            && record.email.as_ref().is_some_and(is_declined)
     }
 }
 

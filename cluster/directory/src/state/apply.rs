@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::command::feature_command;
+use super::features::moderation::removal::Removal;
 use super::features::participants::JoinRequest;
 use super::{Applied, Command, Event, Proposal, Rejection, State};
 use crate::model::{ChatScope, Message, Session, Timestamp};
@@ -141,7 +142,8 @@ impl State {
                 self.add_participants(*meeting, people, *notify).map(Applied::Participants)
             }
             Command::RemoveParticipants { meeting, participants, invited, reason, may_return } => {
-                self.remove_participants(*meeting, participants, invited, reason, *may_return, proposal.user())
+                let removal = if *may_return { Removal::Dismiss } else { Removal::Block };
+                self.remove_participants(*meeting, participants, invited, reason, removal, proposal.user())
             }
             Command::MoveToWaitingRoom { meeting, participants } => self.move_to_waiting_room(*meeting, participants),
             Command::UnblockParticipants { meeting, participants } => self.unblock_participants(*meeting, participants),

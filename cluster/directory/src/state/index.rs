@@ -243,7 +243,7 @@ impl State {
         participant.activity = participant.activity.until(self.now, session);
         let shared = self.is_screen_shared(participant.meeting);
         let waited = self.index.waiting_room.contains(&key);
-        let was_blocked = self.index.blocked.contains(&key);
+        let (was_blocked, is_blocked) = (old.is_some_and(|old| self.is_blocked(old)), self.is_blocked(&participant));
         if let Some(meeting) = self.meetings.get(&key.0) {
             self.index.references.change_participant(&meeting.tenant, old, Some(&participant));
         }
@@ -260,7 +260,7 @@ impl State {
         self.record_visit(key, room_before, room);
         self.update_sharing_time(key.0, shared);
         // Version 1 has no list of blocked people.
-        let is_blocking_changed = was_blocked != self.index.blocked.contains(&key) && self.cluster_version() >= 2;
+        let is_blocking_changed = was_blocked != is_blocked && self.cluster_version() >= 2;
         let waits = self.index.waiting_room.contains(&key);
         if waited != waits || is_blocking_changed {
             self.waiting_changed(key.0);
@@ -274,7 +274,7 @@ impl State {
         if let Some(participant) = self.participants.remove(&(meeting, id)) {
             declarations().rev().for_each(|kind| (kind.erasure.record)(self, &participant));
             let waited = self.index.waiting_room.contains(&(meeting, id));
-            let was_blocked = self.index.blocked.contains(&(meeting, id)) && self.cluster_version() >= 2;
+            let was_blocked = self.is_blocked(&participant) && self.cluster_version() >= 2;
             self.index.change_participant(Some(&participant), None);
             if let Some(meeting) = self.meetings.get(&meeting) {
                 self.index.references.change_participant(&meeting.tenant, Some(&participant), None);

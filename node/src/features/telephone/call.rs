@@ -259,12 +259,17 @@ impl Driver {
 
     fn join(&mut self, code: String) {
         let (callers, name) = (self.start.services.callers.clone(), self.record.borrow().dialog.name.clone());
+        let number = self.record.borrow().dialog.number.clone();
         let (guesses, load) = (Arc::clone(&self.start.guesses), Arc::clone(&self.start.load));
         self.spawn(async move {
             guesses.take().await;
             // A caller costs little until they are in a meeting, so the node may have filled up since it answered.
             let is_full = load.is_too_high();
-            let seat = if is_full { Err(telephone::Refusal::Unavailable) } else { callers.join(&code, name).await };
+            let seat = if is_full {
+                Err(telephone::Refusal::Unavailable)
+            } else {
+                callers.join(&code, name, number.as_deref()).await
+            };
             if matches!(seat, Err(telephone::Refusal::UnknownCode)) {
                 counter!("plenary_telephone_wrong_codes_total").increment(1);
             } else {

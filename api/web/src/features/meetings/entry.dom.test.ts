@@ -1,6 +1,7 @@
-import { beforeEach, expect, it } from 'vitest';
+import { beforeEach, expect, it, vi } from 'vitest';
 
 import { savePrefs } from '../../storage/prefs';
+import { rememberedPeople, rememberPerson, saveChoice } from '../../storage/remembered';
 import { server, signedIn } from '../../testing/server';
 import { Entry } from './entry.svelte';
 
@@ -44,4 +45,21 @@ it('keeps the name with which the user has joined in this tab', async () => {
 it('asks for no name without a token', async () => {
   expect((await open()).name).toBe('Bob');
   server.checkNothingElse();
+});
+
+it.each([undefined, null])('keeps new guests out of a browser in which somebody is blocked: %s', async (choice) => {
+  const gus = { participant: 'gus', name: 'Gus', token: 'blocked' };
+  rememberPerson('meeting_1', gus, undefined);
+  if (choice === null) saveChoice('meeting_1', choice);
+  let [isBlocked, isSignedIn] = [true, false];
+  vi.stubGlobal('fetch', async (_: string, { headers }: RequestInit) => {
+    const isGus = new Headers(headers).get('Authorization') === 'Bearer blocked';
+    const data = isGus ? { is_known: false, is_blocked: isBlocked } : { is_known: isSignedIn, signed_in: isSignedIn };
+    return Response.json({ success: true, data });
+  });
+  expect([(await open()).isBlocked, rememberedPeople('meeting_1')]).toEqual([true, [gus]]);
+  isSignedIn = true;
+  expect((await open()).isBlocked).toBe(false);
+  [isBlocked, isSignedIn] = [false, false];
+  expect([(await open()).isBlocked, rememberedPeople('meeting_1')]).toEqual([false, []]);
 });

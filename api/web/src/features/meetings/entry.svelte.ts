@@ -15,6 +15,8 @@ export class Entry {
   /** The people to choose from. */
   people = $state.raw<readonly Person[]>([]);
   hasEnded = $state(false);
+  /** A host has blocked this tab's user. For a new guest, it is enough that they have blocked anybody of this browser. */
+  isBlocked = $state(false);
   /** Undefined if the server didn't respond. */
   preview = $state.raw<MeetingPreview | undefined>();
   /** Whether this tab's user, or one of `people`, has recordings to view. See `findRecordings`. */
@@ -33,15 +35,21 @@ export class Entry {
   async check(): Promise<void> {
     const { api, meeting } = this;
     this.step = 'checking';
-    const candidates = api.person === undefined ? rememberedPeople(meeting) : [];
-    const [own, people, tokenName] = await Promise.all([
+    const [candidates, isUndecided] = [api.person ? [] : rememberedPeople(meeting), api.person === undefined];
+    const [own, standings, tokenName] = await Promise.all([
       previewOf(this.#ownPreview()),
       Promise.all(candidates.map((person) => this.#confirm(person))),
       this.#tokenName(),
     ]);
-    this.people = people.filter((person) => person !== undefined);
-    if (own !== 'missing') this.#adopt(own, tokenName);
+    this.people = candidates.filter((_, index) => isUndecided && standings[index] === 'valid');
+    if (own !== 'missing') this.#adopt(own, tokenName, standings.includes('blocked'));
     this.step = this.people.length > 0 ? 'choosing' : own === 'missing' ? 'missing' : 'ready';
+  }
+
+  /** Finds out whether the removal that has just ended the call was a block. */
+  async checkBlock(): Promise<void> {
+    const preview = await previewOf(this.#ownPreview());
+    this.isBlocked = preview !== 'missing' && preview?.isBlocked === true;
   }
 
   /** Continues as one of `people`, or as a new person if `null`. */
@@ -100,15 +108,16 @@ export class Entry {
     return user?.name ?? undefined;
   }
 
-  /** Returns a remembered person, or forgets them if their token has expired. */
-  async #confirm(person: Person): Promise<Person | undefined> {
+  /** Checks a remembered person, and forgets them if their token has ended. A blocked one stays, so that the block holds. */
+  async #confirm(person: Person): Promise<'valid' | 'blocked' | 'ended'> {
     const preview = await previewOf(new Api(ROOT).preview(this.meeting, person.token));
-    if (preview === undefined || (preview !== 'missing' && acceptsRejoinToken(preview))) return person;
+    if (preview === undefined || (preview !== 'missing' && acceptsRejoinToken(preview))) return 'valid';
+    if (preview !== 'missing' && preview.isBlocked) return 'blocked';
     forgetPeople(({ token }) => token === person.token);
-    return undefined;
+    return 'ended';
   }
 
-  #adopt(preview: MeetingPreview | undefined, tokenName: string | undefined): void {
+  #adopt(preview: MeetingPreview | undefined, tokenName: string | undefined, isAnyBlocked: boolean): void {
     const { api, meeting } = this;
     const { person } = api;
     const { name } = loadPrefs();
@@ -119,7 +128,9 @@ export class Entry {
       : (tokenName ?? preview?.registeredName ?? (isOthers ? '' : name));
     this.preview = preview;
     if (preview === undefined) return;
-    if (person && api.userToken === undefined && !acceptsRejoinToken(preview)) {
+    const hasOwnLink = isPersonalInvitation(rememberSecret('invitation', meeting, undefined));
+    this.isBlocked = preview.isBlocked === true || (isAnyBlocked && !preview.isKnown && !hasOwnLink);
+    if (person && api.userToken === undefined && !acceptsRejoinToken(preview) && !this.isBlocked) {
       forgetPeople(({ token }) => token === person.token);
       api.become(meeting, null);
     }

@@ -21,8 +21,11 @@ export const menuText = translated('menu', {
   block: 'Remove and block',
   blockQuestion: (name: string) => `Remove and block ${name}?`,
   blockedStay: "They can't rejoin until a host unblocks them.",
-  guestsReturn:
-    'People without an account can rejoin under another name. Lock the meeting or use the waiting room to keep them out.',
+  guestBlocked:
+    "They can't rejoin from this browser until a host unblocks them. The waiting room also stops them if they use another one.",
+  callerBlocked:
+    "This number can't call in until a host unblocks it. Callers who withhold their number will have to be admitted.",
+  useWaitingRoom: 'Turn on the waiting room',
 });
 
 /** Attendee permissions. */

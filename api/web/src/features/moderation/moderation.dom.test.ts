@@ -121,6 +121,22 @@ it("sends what a host chooses in a person's menu", async () => {
   }
 });
 
+it('offers the waiting room when a host blocks a guest, unless it is on', async () => {
+  await joinAs('host');
+  await setMember('Gus', { guest: true });
+  await click('open-people');
+  await user.click(menuOf('Gus'));
+  await click('action-block', 'option', 'confirm');
+  expect(await server.received(`PATCH ${MEETING}`)).toEqual({ waiting_room_enabled: true });
+  expect(await server.received(`DELETE ${MEETING}/participants`)).toMatchObject({ block: true });
+
+  await setSettings({ waiting_room: true });
+  await user.click(menuOf('Gus'));
+  await click('action-block');
+  await hasFocus('confirm');
+  expect(screen.queryByTestId('option')).toBeNull();
+});
+
 it('announces the acting host, and the return of the host', async () => {
   await joinAs('attendee');
   await setMember('Ada', { role: 'co_host', acting_host: true });

@@ -91,5 +91,6 @@ it('marks a caller, and offers only the actions that work by telephone', async (
     'rename',
     'move-to-waiting-room',
     'remove',
+    'block',
   ]);
 });

@@ -568,8 +568,11 @@ export const call: CallTexts = {
     block: 'Entfernen und blockieren',
     blockQuestion: (name) => `${name} entfernen und blockieren?`,
     blockedStay: 'Die Person kann erst wieder teilnehmen, wenn ein Host die Blockierung aufhebt.',
-    guestsReturn:
-      'Personen ohne Konto können unter anderem Namen erneut teilnehmen. Sperren Sie das Meeting oder nutzen Sie den Warteraum, um das zu verhindern.',
+    guestBlocked:
+      'Die Person kann in diesem Browser erst wieder teilnehmen, wenn ein Host die Blockierung aufhebt. Der Warteraum hält sie auch in einem anderen Browser auf.',
+    callerBlocked:
+      'Diese Nummer kann sich erst wieder einwählen, wenn ein Host die Blockierung aufhebt. Anrufende mit unterdrückter Nummer müssen eingelassen werden.',
+    useWaitingRoom: 'Warteraum aktivieren',
   },
   permissions: {
     names: {
@@ -3737,6 +3740,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: 'Sie sind backstage. Die Teilnehmenden sehen und hören Sie nicht, und nichts wird aufgezeichnet.',
       goLive: 'Live gehen',
+      keepDrawings: 'Zeichnungen behalten',
       isLive: 'Sie sind live',
       liveHint: 'Die Teilnehmenden sehen und hören Sie jetzt.',
     },

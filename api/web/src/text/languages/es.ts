@@ -550,8 +550,11 @@ export const call: CallTexts = {
     block: 'Expulsar y bloquear',
     blockQuestion: (name) => `¿Expulsar y bloquear a ${name}?`,
     blockedStay: 'No podrá volver a unirse hasta que un anfitrión quite el bloqueo.',
-    guestsReturn:
-      'Las personas sin cuenta pueden volver con otro nombre. Para evitarlo, bloquee la reunión o use la sala de espera.',
+    guestBlocked:
+      'No podrá volver a unirse desde este navegador hasta que un anfitrión quite el bloqueo. La sala de espera también se lo impide si usa otro.',
+    callerBlocked:
+      'Este número no podrá llamar hasta que un anfitrión quite el bloqueo. Habrá que admitir a quienes llamen con número oculto.',
+    useWaitingRoom: 'Activar la sala de espera',
   },
   permissions: {
     names: {
@@ -3728,6 +3731,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: 'Está entre bastidores. Los asistentes no le ven ni le oyen, y no se graba nada.',
       goLive: 'Empezar a emitir',
+      keepDrawings: 'Conservar los dibujos',
       isLive: 'Está en directo',
       liveHint: 'Ahora los asistentes le ven y le oyen.',
     },

@@ -594,8 +594,11 @@ export const call: CallTexts = {
     block: 'Exclure et bloquer',
     blockQuestion: (name) => `Exclure et bloquer ${name}\u202f?`,
     blockedStay: 'Cette personne ne pourra pas revenir tant qu’un hôte ne l’aura pas débloquée.',
-    guestsReturn:
-      'Les personnes sans compte peuvent revenir sous un autre nom. Pour l’éviter, verrouillez la réunion ou utilisez la salle d’attente.',
+    guestBlocked:
+      'Cette personne ne pourra pas revenir depuis ce navigateur tant qu’un hôte ne l’aura pas débloquée. La salle d’attente l’arrête aussi si elle en utilise un autre.',
+    callerBlocked:
+      'Ce numéro ne pourra plus appeler tant qu’un hôte ne l’aura pas débloqué. Les appelants en numéro masqué devront être admis.',
+    useWaitingRoom: 'Activer la salle d’attente',
   },
   permissions: {
     names: {
@@ -3780,6 +3783,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: 'Vous êtes en coulisses. Les participants ne vous voient ni ne vous entendent, et rien n’est enregistré.',
       goLive: 'Passer en direct',
+      keepDrawings: 'Conserver les dessins',
       isLive: 'Vous êtes en direct',
       liveHint: 'Les participants vous voient et vous entendent désormais.',
     },

@@ -518,8 +518,11 @@ export const call: CallTexts = {
     block: '退出させてブロック',
     blockQuestion: (name) => `${name}さんを退出させてブロックしますか？`,
     blockedStay: 'ホストがブロックを解除するまで再参加できません。',
-    guestsReturn:
-      'アカウントのない人は別の名前で再参加できます。防ぐには、会議をロックするか待機室を使用してください。',
+    guestBlocked:
+      'ホストがブロックを解除するまで、このブラウザからは再参加できません。待機室を使用すると、別のブラウザからの参加も防げます。',
+    callerBlocked:
+      'ホストがブロックを解除するまで、この番号からは参加できません。番号非通知の発信者には入室許可が必要になります。',
+    useWaitingRoom: '待機室をオンにする',
   },
   permissions: {
     names: {
@@ -3558,6 +3561,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: 'バックステージです。一般参加者には映像も音声も届かず、録画もされません。',
       goLive: '本番を開始',
+      keepDrawings: '描画を残す',
       isLive: '本番が始まりました',
       liveHint: '一般参加者に映像と音声が届いています。',
     },

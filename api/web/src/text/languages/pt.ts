@@ -545,8 +545,11 @@ export const call: CallTexts = {
     block: 'Remover e bloquear',
     blockQuestion: (name) => `Remover e bloquear ${name}?`,
     blockedStay: 'A pessoa só poderá voltar quando um anfitrião a desbloquear.',
-    guestsReturn:
-      'Quem não tem conta pode voltar com outro nome. Para impedir isso, bloqueie a reunião ou use a sala de espera.',
+    guestBlocked:
+      'A pessoa só poderá voltar por este navegador quando um anfitrião a desbloquear. A sala de espera também a impede se ela usar outro.',
+    callerBlocked:
+      'Este número só poderá ligar quando um anfitrião o desbloquear. Quem ligar com número oculto terá que ser admitido.',
+    useWaitingRoom: 'Ativar a sala de espera',
   },
   permissions: {
     names: {
@@ -3707,6 +3710,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: 'Você está nos bastidores. Os participantes não veem nem ouvem você, e nada é gravado.',
       goLive: 'Entrar ao vivo',
+      keepDrawings: 'Manter os desenhos',
       isLive: 'Você está ao vivo',
       liveHint: 'Agora os participantes veem e ouvem você.',
     },

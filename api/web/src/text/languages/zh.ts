@@ -505,7 +505,9 @@ export const call: CallTexts = {
     block: '移出并屏蔽',
     blockQuestion: (name) => `要移出并屏蔽${name}吗？`,
     blockedStay: '在主持人解除屏蔽前，对方无法重新加入。',
-    guestsReturn: '没有账号的人可以换个名字重新加入。如需阻止，请锁定会议或开启等候室。',
+    guestBlocked: '在主持人解除屏蔽前，对方无法通过此浏览器重新加入。开启等候室后，对方换用其他浏览器也会被拦下。',
+    callerBlocked: '在主持人解除屏蔽前，此号码无法拨入。隐藏号码的来电者需要获得准入。',
+    useWaitingRoom: '开启等候室',
   },
   permissions: {
     names: {
@@ -3418,6 +3420,7 @@ export const live: LiveTexts = {
     backstage: {
       notice: '您正在后台。参会者看不到也听不到您，且不会录制任何内容。',
       goLive: '正式开始',
+      keepDrawings: '保留绘图',
       isLive: '已正式开始',
       liveHint: '参会者现在可以看到并听到您。',
     },

@@ -160,7 +160,12 @@ impl Standing<'_> {
     fn shut_out_at(&self) -> Option<Timestamp> {
         let record = self.record.filter(|_| self.place != Place::Inside && self.state.cluster_version() >= 5)?;
         let lapsed_at = || record.lapsed_at.filter(|_| self.meeting.require_host_approval || !self.is_invited());
-        record.sent_to_wait_in.map(|_| record.left_at.unwrap_or(record.added_at)).or_else(lapsed_at)
+        let declined_at = || record.left_at.filter(|_| self.state.has_left_declined(self.meeting, record));
+        record
+            .sent_to_wait_in
+            .map(|_| record.left_at.unwrap_or(record.added_at))
+            .or_else(lapsed_at)
+            .or_else(declined_at)
     }
 
     const fn waits(&self) -> bool {

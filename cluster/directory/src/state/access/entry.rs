@@ -2,7 +2,7 @@
 
 use super::{Place, Standing, is_sent_to_wait};
 use crate::model::{
-    Departure, LinkGrant, Meeting, Participant, ParticipantStatus, RegistrationMode, Right, Role, UserKind,
+    Departure, LinkGrant, Meeting, Participant, ParticipantStatus, Pseudonym, RegistrationMode, Right, Role, UserKind,
 };
 use crate::state::{GuestPolicy, RegistrationRejection, Rejection, State, TelephoneRejection};
 
@@ -47,6 +47,26 @@ impl State {
             return Err(RegistrationRejection::Required.into());
         }
         Ok(self.check_guest(meeting, None, None)?)
+    }
+
+    /// Applies what hosts have decided about earlier calls to a new caller. Returns whether only a host can admit them.
+    ///
+    /// A withheld number may be anybody's, so it waits while any caller is blocked or was moved to the waiting room.
+    pub(crate) fn screen_caller(&self, meeting: &Meeting, number: Option<Pseudonym>) -> Result<bool, Rejection> {
+        if self.cluster_version() < 7 {
+            return Ok(false);
+        }
+        let mut callers = self.participants(meeting.id).filter(|one| one.device.is_telephone);
+        if number.is_none() {
+            return Ok(
+                callers.any(|one| self.is_blocked(one) || one.joined_at.is_some() && is_sent_to_wait(meeting, one))
+            );
+        }
+        if self.blocked(meeting.id).any(|one| one.device.number == number) {
+            return Err(Rejection::ParticipantRemoved);
+        }
+        let calls = callers.filter(|one| one.device.number == number && one.joined_at.is_some());
+        Ok(calls.last().is_some_and(|latest| is_sent_to_wait(meeting, latest)))
     }
 
     fn has_telephone_enabled(&self, meeting: &Meeting) -> bool {

@@ -5,7 +5,7 @@ mod devices;
 pub(crate) mod hosts;
 mod people;
 mod permissions;
-mod removal;
+pub(crate) mod removal;
 pub(crate) mod spotlight;
 pub(crate) mod waiting_room;
 
@@ -107,7 +107,7 @@ impl State {
         let ids = decided.iter().map(|participant| participant.id).take(LISTED_PARTICIPANTS_MAX).collect();
         if !admitted {
             let refused: Vec<ParticipantId> = decided.iter().map(|participant| participant.id).collect();
-            self.remove_participants(meeting, &refused, &[], "", false, None)?;
+            self.remove_participants(meeting, &refused, &[], "", removal::Removal::Deny, None)?;
             return Ok(Applied::Participants(ids));
         }
         for participant in decided {

@@ -319,6 +319,8 @@ pub(crate) fn new_participant(
         revoked: Vec::new(),
         is_erased: false,
         blocked_as: Vec::new(),
+        is_blocked_before_entry: false,
+        stays_hidden: false,
         room: None,
         assigned_room: None,
         asked_for_help_at: None,

@@ -248,7 +248,7 @@ impl State {
         self.queue_mail(meeting, seed, address, kind);
     }
 
-    /// Someone who is in the call stays there, until a host removes them.
+    /// Someone who is in the call stays there, until they leave or a host removes them.
     fn withdraw_approval(&mut self, meeting: &Meeting, address: &str) -> Option<RegistrationRequest> {
         let record = self.registrant(meeting.id, address)?.clone();
         let (name, registered_at) = (record.name.clone(), record.registered_at?);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::Index;
 use crate::model::{NodeId, Participant, ParticipantStatus, Source, Timestamp};
-use crate::state::records::participants::is_visible;
+use crate::state::records::participants::{is_blocked_guest, is_blocked_person, is_visible};
 
 /// The number of a meeting's sessions on each node that has any. Most meetings have one node, which needs no allocation.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -75,7 +75,7 @@ impl Index {
         self.may_unmute.replace(when(|one| one.may_unmute));
         self.waiting_room.replace(when(|one| one.status == ParticipantStatus::Waiting && one.wait.is_some()));
         self.waiting_guests.replace(when(|one| one.status == ParticipantStatus::Waiting && one.user.is_none()));
-        self.blocked.replace(when(is_blocked));
+        self.blocked.replace(when(|one| is_blocked_person(one) || is_blocked_guest(one)));
 
         let by_time = |time: fn(&Participant) -> Option<Timestamp>| records.map(|one| Some((time(one?)?, meeting, id)));
         self.disconnected.replace(by_time(disconnected_at));
@@ -96,9 +96,4 @@ fn sends(participant: &Participant, source: Source) -> bool {
 
 fn disconnected_at(participant: &Participant) -> Option<Timestamp> {
     participant.lost.filter(|_| participant.status == ParticipantStatus::Reconnecting).map(|lost| lost.at)
-}
-
-fn is_blocked(participant: &Participant) -> bool {
-    let could_return = participant.user.is_some() || participant.email.is_some() || !participant.blocked_as.is_empty();
-    could_return && participant.status == ParticipantStatus::Removed
 }

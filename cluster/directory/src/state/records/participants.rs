@@ -57,6 +57,12 @@ impl State {
         participant.joined_at.is_some() && stayed()
     }
 
+    /// Whether a participant is on the list of blocked people. Anonymous guests are since cluster version 7.
+    #[must_use]
+    pub fn is_blocked(&self, participant: &Participant) -> bool {
+        is_blocked_person(participant) || self.cluster_version() >= 7 && is_blocked_guest(participant)
+    }
+
     /// The record that acts for a participant: a second device's first, while that is in the meeting.
     pub(crate) fn leading_device<'s>(&'s self, one: &'s Participant) -> &'s Participant {
         self.first_device_of(one).filter(|first| is_visible(first)).unwrap_or(one)
@@ -130,6 +136,22 @@ pub(crate) const fn is_present(participant: &Participant) -> bool {
         | ParticipantStatus::Waiting => true,
         ParticipantStatus::Invited | ParticipantStatus::Left | ParticipantStatus::Removed => false,
     }
+}
+
+/// Whether a record blocks a user id or an email address.
+pub(crate) fn is_blocked_person(record: &Participant) -> bool {
+    let is_known = record.user.is_some() || record.email.is_some() || !record.blocked_as.is_empty();
+    is_known && record.status == ParticipantStatus::Removed
+}
+
+/// Whether a record blocks a rejoin token or a telephone number. A newcomer who was only denied entry may ask again, and
+/// a user's device is blocked through its owner's record.
+pub(crate) fn is_blocked_guest(record: &Participant) -> bool {
+    record.status == ParticipantStatus::Removed
+        && (record.joined_at.is_some() || record.is_blocked_before_entry)
+        && record.device.owner.is_none()
+        && !record.is_erased
+        && !is_forgotten(record)
 }
 
 /// Whether a participant record belongs to an erased person.

@@ -4,6 +4,16 @@ use super::all_of;
 use crate::model::{Meeting, MeetingId, Participant, ParticipantId, ParticipantStatus, Role, UserId, is_same_address};
 use crate::state::{Applied, Rejection, State};
 
+/// How a host sends people away.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Removal {
+    /// They may join again.
+    Dismiss,
+    Block,
+    /// From the waiting room. This blocks them too, except anonymous guests who have never been inside.
+    Deny,
+}
+
 impl State {
     pub(crate) fn remove_participants(
         &mut self,
@@ -11,7 +21,7 @@ impl State {
         participants: &[ParticipantId],
         invited: &[String],
         reason: &str,
-        may_return: bool,
+        removal: Removal,
         by: Option<&UserId>,
     ) -> Result<Applied, Rejection> {
         let mut record = Meeting::clone(self.meetings.get(&meeting).ok_or(Rejection::MeetingNotFound)?);
@@ -47,7 +57,7 @@ impl State {
         for id in &removed {
             let Some(participant) = self.participant(meeting, *id).cloned() else { continue };
             let has_come = participant.status != ParticipantStatus::Invited || participant.joined_at.is_some();
-            if has_come && may_return {
+            if has_come && removal == Removal::Dismiss {
                 self.end_participation(participant, Some(reason));
                 self.allow_return(meeting, *id);
                 continue;
@@ -59,7 +69,9 @@ impl State {
                 let is_invited = |name: &&String| record.invited.iter().any(|one| is_same_address(name, one));
                 // Cluster version 1 does not record which sources a host has muted.
                 let revoked = own.iter().filter(|_| self.cluster_version() >= 2).filter(is_invited).cloned().collect();
-                self.end_participation(Participant { revoked, ..participant }, Some(reason));
+                let is_blocked_before_entry =
+                    removal == Removal::Block && participant.joined_at.is_none() && self.cluster_version() >= 7;
+                self.end_participation(Participant { revoked, is_blocked_before_entry, ..participant }, Some(reason));
             } else {
                 self.remove_stream_targets_of(&participant);
                 // Delete the record entirely, since no one else has seen this participant.
@@ -98,10 +110,11 @@ impl State {
         self.put_participant(Participant { status: ParticipantStatus::Left, role, was_removed: true, ..removed });
     }
 
-    /// The participants whom a host has blocked, by id. Removed anonymous guests are not listed, because they can't
-    /// rejoin as the same participant anyway.
+    /// The participants whom a host has blocked, by id.
     pub fn blocked(&self, meeting: MeetingId) -> impl Iterator<Item = &Participant> {
-        self.index.blocked.range(all_of(meeting)).filter_map(move |(_, id)| self.participant(meeting, *id))
+        let records =
+            self.index.blocked.range(all_of(meeting)).filter_map(move |(_, id)| self.participant(meeting, *id));
+        records.filter(|one| self.is_blocked(one))
     }
 
     /// Unblocks participants and restores their invitations, which people without an account need in order to join.

@@ -120,6 +120,7 @@ impl State {
         if device.is_telephone && is_new {
             self.check_callers(record)?;
         }
+        let is_held_caller = device.is_telephone && is_new && self.screen_caller(record, device.number)?;
         if device.owner.is_none() {
             standing.check_registration()?;
         }
@@ -127,9 +128,9 @@ impl State {
         let waits = match &device.owner {
             _ if self.cluster_version() < 5 => waits,
             Some(owner) => self.standing_of_user(record, owner).check_device().map(|()| waits)?,
-            None => waits || standing.needs_admission(),
+            None => waits || is_held_caller || standing.needs_admission(),
         };
-        if standing.place() == Place::Held && self.cluster_version() >= 5 {
+        if (standing.place() == Place::Held || is_held_caller) && self.cluster_version() >= 5 {
             participant.sent_to_wait_in = Some(record.occurrence);
         }
         // Cluster version 1 deletes the invitation even if the meeting is locked, so the person can never join.

@@ -42,7 +42,7 @@ enum_layout!(ParticipantStatus {
     6: Waiting,
 });
 struct_layout!(PublishedTrack { source, muted });
-struct_layout!(Device { platform, browser } since 3 { owner, network } since 4 { has_guest_user } since 6 { has_typed_name, is_telephone });
+struct_layout!(Device { platform, browser } since 3 { owner, network } since 4 { has_guest_user } since 6 { has_typed_name, is_telephone } since 7 { number });
 struct_layout!(Session { id, node, node_epoch, worker, tracks, opened_at } since 3 { livekit });
 enum_layout!(Departure {
     0 since 4: Left,
@@ -94,4 +94,5 @@ struct_layout!(Participant {
     reverts_to,
     is_erased,
     blocked_as,
-} since 4 { sent_to_wait_in, departure } since 5 { lapsed_at, may_use_camera, stage, link } since 6 { registered_at });
+} since 4 { sent_to_wait_in, departure } since 5 { lapsed_at, may_use_camera, stage, link } since 6 { registered_at }
+since 7 { is_blocked_before_entry, stays_hidden });

@@ -125,7 +125,7 @@ impl State {
         participant.wait = None;
         (participant.lost, participant.ended, participant.predecessor) = (None, None, predecessor);
         (participant.left_at, participant.departure) = (None, None);
-        participant.was_removed = false;
+        (participant.was_removed, participant.stays_hidden) = (false, false);
         (participant.sent_to_wait_in, participant.lapsed_at) = (None, None);
         participant.joined_at.get_or_insert(self.now);
         if arrives {

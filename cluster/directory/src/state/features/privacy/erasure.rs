@@ -24,6 +24,7 @@ use crate::model::{
 use crate::state::archives::deferred::{Deferred, Work};
 use crate::state::content::{ANONYMOUS, declarations};
 use crate::state::features::accounts::access::Cause;
+use crate::state::records::participants::is_blocked_person;
 use crate::state::{Applied, PersonIdentity, Rejection, State};
 
 /// The reason shown to a connected participant who is removed because their data is erased.
@@ -242,7 +243,8 @@ impl State {
     /// Removes a person from a meeting. If they had joined or are blocked, an anonymous participant record remains.
     fn anonymise_participant(&mut self, record: &Participant, pseudonyms: &[Pseudonym]) {
         let (meeting, id) = (record.meeting, record.id);
-        let blocked_as = if self.index.blocked.contains(&(meeting, id)) { pseudonyms.to_vec() } else { Vec::new() };
+        let blocked_as =
+            if self.participant(meeting, id).is_some_and(is_blocked_person) { pseudonyms.to_vec() } else { Vec::new() };
         declarations().for_each(|kind| (kind.erasure.participant)(self, record));
         let is_needed = || declarations().any(|kind| (kind.erasure.is_kept)(self, record));
         if record.joined_at.is_none() && blocked_as.is_empty() && !is_needed() {

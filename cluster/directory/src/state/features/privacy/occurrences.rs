@@ -84,6 +84,6 @@ impl State {
             && one.user.as_ref() != Some(&series.creator)
             && one.registered_at.is_none()
             && !series.invites(one.user.as_ref(), one.email.as_deref())
-            && !self.index.blocked.contains(&(series.id, one.id))
+            && !self.is_blocked(one)
     }
 }

@@ -132,3 +132,14 @@ fn a_policy_that_denies_callers_closes_meetings_but_drops_nobody() {
     assert_eq!(log.member(10).status, ParticipantStatus::Connected);
     assert_ne!(log.update(MeetingPatch { telephone_enabled: Some(true), ..MeetingPatch::default() }), Applied::Done);
 }
+
+#[test]
+fn a_guest_who_was_blocked_before_cluster_version_7_is_listed_from_then_on() {
+    let mut log = class();
+    log.add_guest(10, Device { is_telephone: true, ..Device::default() });
+    let (participants, invited, reason) = (vec![person(10)], Vec::new(), String::new());
+    log.run(Command::RemoveParticipants { meeting: meeting(1), participants, invited, reason, may_return: false });
+    assert_eq!((log.state.blocked(meeting(1)).count(), log.dial(11)), (0, Ok(ParticipantStatus::Joining)));
+    log.run(Command::SetClusterVersion { version: 7 });
+    assert_eq!((log.state.blocked(meeting(1)).count(), log.dial(12)), (1, Ok(ParticipantStatus::Waiting)));
+}
