@@ -12,6 +12,7 @@ use crate::app::App;
 use crate::auth::Action;
 use crate::features::participants::webrtc::view::WebrtcConfig;
 use crate::features::recordings::view::latest_page_url;
+use crate::features::whiteboards::Whiteboards;
 use crate::http::access::{check_permission, find_state};
 use crate::http::caller::{Caller, MeetingPath};
 use crate::http::fields::Fields;
@@ -55,9 +56,21 @@ pub(crate) async fn start(
     Ok(ApiResponse::new(written.revision, data).with_message("Meeting started successfully"))
 }
 
+pub(super) fn read_keep_drawings(fields: &mut Fields<'_>) -> bool {
+    fields
+        .about("keep_drawings", "Leaves what was drawn backstage on the slides and shared screens. Default: `false`.");
+    fields.boolean("keep_drawings").unwrap_or(false)
+}
+
 /// Ends the backstage.
-pub(crate) async fn go_live(request: ParticipantRequest) -> Result<MessageResponse, Problem> {
-    let command = Command::Schedule(ScheduleCommand::GoLive { meeting: request.id });
+pub(crate) async fn go_live(request: ParticipantRequest, query: Parameters) -> Result<MessageResponse, Problem> {
+    let ParticipantRequest { app, id, .. } = &request;
+    let is_asked = parameters(query, |fields| Some(read_keep_drawings(fields)))?;
+    let keeps_drawings = is_asked && app.directory().read_local().cluster_version() >= 7;
+    request.check(Action::StartMeeting).await?;
+    // A stroke that is stored later would count as drawn in public.
+    app.feature::<Whiteboards>().store_now(&*app.services.directory, *id).await;
+    let command = Command::Schedule(ScheduleCommand::GoLive { meeting: *id, keeps_drawings });
     let (_, written) = request.write(Action::StartMeeting, command).await?;
     Ok(MessageResponse::new(written.revision, "The meeting is live"))
 }
@@ -107,6 +120,9 @@ pub(crate) async fn end(
     } else {
         Command::EndMeeting { meeting: *id }
     };
+    if before.is_backstage(*id) {
+        app.feature::<Whiteboards>().store_now(&*app.services.directory, *id).await;
+    }
     let (state, written) = write(app, requester, &before, *id, command).await?;
     let meeting = state.meeting(*id).ok_or_else(Problem::meeting_not_found)?;
     let now = app.services.clock.now();

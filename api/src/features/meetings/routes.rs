@@ -81,8 +81,10 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
             Access::Member(Action::StartMeeting),
             lifecycle::go_live,
         )
+        .query(lifecycle::read_keep_drawings)
         .description(
-            "Lets the attendees in, and starts an automatic recording. Has no effect on a meeting that is live.",
+            "Lets the attendees in, and starts an automatic recording. What was drawn on slides backstage moves to a \
+            whiteboard that attendees don't get. Has no effect on a meeting that is live.",
         ),
         Endpoint::post(
             "/api/meeting/{meeting_id}/end",

@@ -85,6 +85,14 @@ impl Whiteboards {
         join_all(rest.into_iter().map(|due| put(&*directory, due))).await;
     }
 
+    /// Stores what this node knows of a meeting's drawings and the directory lacks, whichever node they come from.
+    pub(crate) async fn store_now(&self, directory: &dyn Directory, meeting: MeetingId) {
+        let missed = self.missed_drawings(&directory.read_local(), |other| other == meeting);
+        let due = missed.into_iter().map(|one| Due { meeting, whiteboard: one.whiteboard, elements: one.elements });
+        // What fails here is retried at the usual interval.
+        join_all(due.map(|due| put(directory, due))).await;
+    }
+
     /// Merges the elements that the directory has stored.
     fn follow(&self, state: &State) {
         let (now, mut open) = (now(), self.0.open.lock());

@@ -134,6 +134,36 @@ async fn going_live_closes_the_polls_and_hides_the_whiteboard_of_the_rehearsal()
 }
 
 #[tokio::test]
+async fn drawings_on_slides_move_to_a_whiteboard_of_the_backstage_unless_the_host_keeps_them() {
+    for (path, are_kept) in [("/go-live", false), ("/go-live?keep_drawings=true", true)] {
+        let (lesson, deck) = rehearsed().await;
+        lesson.host("PATCH", &deck, json!({"page": 2, "shown": true})).await;
+        let (mut pat, _) = lesson.signal(&lesson.join("pat").await).await;
+        let id = deck.trim_start_matches("/whiteboards/");
+        let note =
+            json!({"id": "a", "type": "text", "text": "SCRIBBLE", "x": 9, "y": 4_009, "version": 1, "versionNonce": 1});
+        pat.ask(json!({"type": "open_whiteboard", "whiteboard": id})).await;
+        assert_eq!(pat.ask(json!({"type": "draw", "whiteboard": id, "elements": [note]})).await["type"], "ok");
+        // The node has not stored the stroke yet.
+        lesson.host("POST", path, json!({})).await;
+        lesson.enter("kim").await;
+        let boards_with_it = async |user: &str| {
+            let mut names = Vec::new();
+            for one in lesson.succeed(user, "GET", "/whiteboards", Value::Null).await["whiteboards"].as_array().unwrap()
+            {
+                let export = format!("/whiteboards/{}/export?format=excalidraw", text(&one["id"]));
+                let has_it = lesson.ask(user, "GET", &export, Value::Null).await.text.contains("SCRIBBLE");
+                names.extend(has_it.then(|| text(&one["name"])));
+            }
+            names
+        };
+        let (of_host, of_kim) = (boards_with_it("host").await, boards_with_it("kim").await);
+        assert_eq!((of_host.len(), of_kim.len()), (1, usize::from(are_kept)), "{of_host:?} {of_kim:?}");
+        assert_eq!(of_host[0].starts_with("Backstage: "), !are_kept);
+    }
+}
+
+#[tokio::test]
 async fn a_new_role_takes_a_person_backstage_or_out_of_it() {
     let (lesson, _) = rehearsed().await;
     let joined = lesson.join("kim").await;

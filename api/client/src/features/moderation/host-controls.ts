@@ -31,9 +31,9 @@ export class HostControls {
     await this.rest('POST', 'participants/ask-to-unmute', { participant_ids: participants, source });
   }
 
-  /** Ends a webinar's backstage, and so lets the attendees in. */
-  async goLive(): Promise<void> {
-    await this.rest('POST', 'go-live');
+  /** Ends a webinar's backstage, and so lets the attendees in. Its drawings leave the slides, unless they are kept. */
+  async goLive({ keepDrawings = false } = {}): Promise<void> {
+    await this.rest('POST', keepDrawings ? 'go-live?keep_drawings=true' : 'go-live');
   }
 
   async lowerHand(participant: string): Promise<void> {

@@ -29,6 +29,8 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
   #cameraPaused = false;
   /** Whether a host has muted the sound of the shared screen. It returns with the microphone, or with a new screen. */
   #screenMuted = false;
+  /** The server mutes a hidden attendee's new camera just after they arrive, but lets them unmute a known one. */
+  #announcesCamera = false;
 
   /** `onTurnOn` is called before the microphone or the camera is turned on. */
   constructor(
@@ -44,7 +46,12 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
     meeting.on('joined', () => (cameraSize.maxHeight = meeting.maxVideoHeight));
     media.onchange = () => void this.publish();
     this.screen.onended = () => void this.publish();
-    meeting.on('published', (tracks) => (this.published = tracks));
+    meeting.on('published', (tracks) => {
+      this.published = tracks;
+      if (!this.#announcesCamera || !tracks.some(({ source, muted }) => source === 'camera' && muted)) return;
+      this.#announcesCamera = false;
+      void this.publish();
+    });
     meeting.on('settings', ({ disabled }) => void this.#turnOffMissing(disabled));
     meeting.on('mute', ({ source, muted }) => {
       if (muted) void this.#turnOff(source);
@@ -63,6 +70,9 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
 
   async setCamera(on: boolean): Promise<void> {
     if (on) this.onTurnOn('camera');
+    if (on !== this.media.isOn('camera'))
+      this.#announcesCamera =
+        on && this.meeting.phase === 'live' && this.permissions.settings.denied.includes('see_attendees');
     await this.media.setCamera(on);
   }
 
@@ -110,7 +120,7 @@ export class DeviceControls implements DeviceSetup, DeviceSwitches {
       restarts || isPaused
         ? this.meeting.mute('microphone', !micOn || isPaused)
         : send('microphone', microphone, !micOn),
-      send('camera', cameraOn ? camera : undefined),
+      send('camera', cameraOn ? camera : undefined, this.#announcesCamera),
       send('screen', this.screen.video),
       send('screen_audio', this.screen.audio, this.#screenMuted),
     ]);

@@ -15,6 +15,7 @@
   const words = webinarText.backstage;
   const requests = new Requests();
 
+  let keepDrawings = $state(false);
   let wasBackstage = false;
   $effect(() => {
     if (wasBackstage && !webinar.isBackstage)
@@ -28,11 +29,14 @@
     <div class="banner" data-testid="backstage" {@attach returnFocus}>
       <p>{words.notice}</p>
       {#if canModerate(roster.self)}
+        <label class="flex-row">
+          <input type="checkbox" bind:checked={keepDrawings} data-testid="keep-drawings" />{words.keepDrawings}
+        </label>
         <button
           type="button"
           class="primary"
           data-testid="go-live"
-          onclick={() => void requests.create(() => webinar.meeting.hostControls.goLive())}
+          onclick={() => void requests.create(() => webinar.meeting.hostControls.goLive({ keepDrawings }))}
         >
           {words.goLive}
         </button>
@@ -41,3 +45,10 @@
     </div>
   {/if}
 </div>
+
+<style>
+  label {
+    gap: 0.4rem;
+    min-height: 40px;
+  }
+</style>

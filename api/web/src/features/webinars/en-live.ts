@@ -18,6 +18,7 @@ export const webinarText = {
   backstage: {
     notice: "You're backstage. Attendees can't see or hear you, and nothing is recorded.",
     goLive: 'Go live',
+    keepDrawings: 'Keep drawings',
     isLive: "You're live",
     liveHint: 'Attendees can see and hear you now.',
   },

@@ -283,7 +283,7 @@ fn archived_meeting() -> BTreeSet<&'static str> {
     };
     one.log.update(backstage(true));
     one.run(Command::Schedule(ScheduleCommand::Start { meeting: MEETING }));
-    one.run(Command::Schedule(ScheduleCommand::GoLive { meeting: MEETING }));
+    one.run(Command::Schedule(ScheduleCommand::GoLive { meeting: MEETING, keeps_drawings: false }));
     one.log.update(backstage(false));
     one.everyone_joins();
     one.end();

@@ -266,6 +266,7 @@ impl State {
         if is_preparation && !self.is_backstage(id) {
             self.keep_prepared_notes(id);
         }
+        self.set_aside_backstage_drawings(id);
         self.close_backstage(id);
         self.close_breakouts(id);
         self.close_livekit_room(id, &meeting.tenant);

@@ -1,7 +1,7 @@
 //! Webinars: who is shown to whom, and the stage. `api/adr/0028-webinars.md` gives the reasons.
 //!
-//! The stage is a field of the participant record, and works in any meeting. So a meeting can become a webinar, or stop
-//! being one, without any clean-up.
+//! The stage is a field of the participant record, and works in any meeting. So a change of the meeting's kind leaves
+//! it alone.
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -27,7 +27,8 @@ impl State {
     /// Whether a reader may learn that `other` takes part. `None` is someone without a participant record.
     #[must_use]
     pub fn shows(&self, reader: Option<ParticipantId>, other: &Participant) -> bool {
-        !self.is_webinar(other.meeting) || other.is_shown_to(reader.and_then(|id| self.participant(other.meeting, id)))
+        let may_be_hidden = other.stays_hidden || self.is_webinar(other.meeting);
+        !may_be_hidden || other.is_shown_to(reader.and_then(|id| self.participant(other.meeting, id)))
     }
 
     /// Whether someone only watches a webinar, unseen by the other attendees.

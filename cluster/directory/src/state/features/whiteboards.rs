@@ -4,6 +4,7 @@
 //! second. An element can arrive several times, from several nodes and in any order; the highest version wins.
 //! `api/adr/0003-whiteboards.md` gives the reasons.
 
+mod backstage;
 pub(crate) mod content;
 mod elements;
 pub(crate) mod rejection;

@@ -21,6 +21,12 @@ impl State {
         !self.backstages.is_empty() && self.backstages_of(meeting).next_back().is_some_and(|one| one.to.is_none())
     }
 
+    /// The log index and the time at which the open backstage began.
+    pub(crate) fn backstage_start(&self, meeting: MeetingId) -> Option<(u64, Timestamp)> {
+        let ((_, revision), latest) = self.backstages.prefixed(&meeting, None).next_back()?;
+        latest.to.is_none().then_some((*revision, latest.from))
+    }
+
     /// Oldest first.
     pub(crate) fn backstages_of(&self, meeting: MeetingId) -> impl DoubleEndedIterator<Item = Backstage> {
         self.backstages.prefixed(&meeting, None).map(|(_, one)| *one)

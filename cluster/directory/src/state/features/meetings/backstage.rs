@@ -5,12 +5,15 @@ use crate::state::index::is_live;
 use crate::state::{Applied, Rejection, State};
 
 impl State {
-    pub(super) fn go_live(&mut self, id: MeetingId) -> Result<Applied, Rejection> {
+    pub(super) fn go_live(&mut self, id: MeetingId, keeps_drawings: bool) -> Result<Applied, Rejection> {
         let meeting = self.unless_ended(id)?.clone();
         if !is_live(&meeting) {
             return Err(Rejection::MeetingNotLive);
         }
         if self.is_backstage(id) {
+            if !keeps_drawings {
+                self.set_aside_backstage_drawings(id);
+            }
             self.close_backstage(id);
             // Attendees get whatever is open or shown when they arrive.
             self.close_polls(id);

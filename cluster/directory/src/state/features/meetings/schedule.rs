@@ -30,7 +30,8 @@ pub enum ScheduleCommand {
     /// Deletes a deserted meeting for retention, unless it was used after `since`. This also works while it is archived.
     DeleteDeserted { meeting: MeetingId, since: Timestamp },
     /// Ends the backstage, which lets the attendees in. Succeeds without effect if the meeting is live already.
-    GoLive { meeting: MeetingId },
+    /// With `keeps_drawings`, what was drawn backstage stays on the slides and the shared screens.
+    GoLive { meeting: MeetingId, keeps_drawings: bool },
 }
 
 enum_layout!(ScheduleCommand {
@@ -41,7 +42,7 @@ enum_layout!(ScheduleCommand {
     4 since 5: ClearDeserted { meeting, ends },
     5 since 6: MarkDormant { meeting },
     6 since 6: DeleteDeserted { meeting, since },
-    7 since 6: GoLive { meeting },
+    7 since 6: GoLive { meeting; since 7 keeps_drawings },
 });
 
 impl ScheduleCommand {
@@ -52,7 +53,7 @@ impl ScheduleCommand {
         | Self::ClearDeserted { meeting, .. }
         | Self::MarkDormant { meeting }
         | Self::DeleteDeserted { meeting, .. }
-        | Self::GoLive { meeting }
+        | Self::GoLive { meeting, .. }
         | Self::Reopen { meeting }) = self;
         *meeting
     }
@@ -73,7 +74,7 @@ impl FeatureCommand for ScheduleCommand {
                 Properties::audited_in("meeting.end_deserted", *meeting).frees_space()
             }
             Self::Reopen { meeting } => Properties::audited_in("meeting.reopen", *meeting),
-            Self::GoLive { meeting } => Properties::audited_in("meeting.go_live", *meeting),
+            Self::GoLive { meeting, .. } => Properties::audited_in("meeting.go_live", *meeting),
         }
     }
 
@@ -101,7 +102,7 @@ impl FeatureCommand for ScheduleCommand {
                 Ok(Applied::Done)
             }
             Self::ClearDeserted { ends, .. } => state.clear_deserted(id, *ends),
-            Self::GoLive { .. } => state.go_live(id),
+            Self::GoLive { keeps_drawings, .. } => state.go_live(id, *keeps_drawings),
             Self::MarkDormant { .. } => state.mark_dormant(id),
             Self::DeleteDeserted { since, .. } => state.delete_deserted(id, *since),
             Self::Reopen { .. } => {

@@ -10,6 +10,7 @@ use crate::model::{
     Meeting, MeetingId, Participant, ParticipantId, Permission, PublishedTrack, Role, Session, Source, StageStatus,
 };
 use crate::state::State;
+use crate::state::records::participants::is_visible;
 
 /// For how many milliseconds after an arrival a new track is muted on entry. Later, it is deliberate.
 const ENTRY_MS: u64 = 15_000;
@@ -44,11 +45,12 @@ impl State {
         if sources.is_empty() || !self.is_entering(one) {
             return BTreeSet::new();
         }
-        // A camera that is off has no track, so one that follows other tracks was turned on deliberately. Only LiveKit's
-        // clients always publish their tracks one by one.
-        let is_first = before.is_empty() || one.session.as_ref().is_some_and(|open| open.livekit.is_some());
+        // Before cluster version 7, a camera that follows other tracks is muted only for LiveKit's clients.
+        let mutes_camera = self.cluster_version() >= 7
+            || before.is_empty()
+            || one.session.as_ref().is_some_and(|open| open.livekit.is_some());
         let is_new = |source: &Source| {
-            before.iter().all(|track| track.source.first() != *source) && (is_first || *source != Source::Camera)
+            before.iter().all(|track| track.source.first() != *source) && (mutes_camera || *source != Source::Camera)
         };
         sources.iter().copied().filter(is_new).filter(|source| self.mute_tracks(one, *source, true)).collect()
     }
@@ -98,6 +100,19 @@ impl State {
         }
         if is_camera_changed {
             self.apply_camera_permission(before.id);
+        }
+        let shows_attendees = is_changed(Permission::SeeAttendees) && before.denied.contains(&Permission::SeeAttendees);
+        if shows_attendees && self.cluster_version() >= 7 {
+            self.keep_absent_attendees_hidden(before.id);
+        }
+    }
+
+    /// Those who have left can't decide whether to stay now that attendees see each other.
+    fn keep_absent_attendees_hidden(&mut self, meeting: MeetingId) {
+        let has_left = |one: &&Participant| one.role == Role::Attendee && one.joined_at.is_some() && !is_visible(one);
+        let absent = self.participants(meeting).filter(has_left).filter(|one| !one.stays_hidden);
+        for one in absent.cloned().collect::<Vec<_>>() {
+            self.put_participant(Participant { stays_hidden: true, ..one });
         }
     }
 

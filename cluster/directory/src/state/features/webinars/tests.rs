@@ -46,6 +46,20 @@ fn attendees_see_each_other_only_on_stage() {
 }
 
 #[test]
+fn whoever_has_left_while_hidden_stays_hidden_until_they_return() {
+    let mut log = open_webinar(7, "web");
+    log.close(3, true);
+    permit(&mut log, Permission::SeeAttendees, true);
+    log.close(4, true);
+    let views = [Some(1), Some(2), Some(3), None].map(|reader| seen_by(&log, reader));
+    assert_eq!(views, [vec![1, 2, 3, 4], vec![1, 2, 4], vec![1, 2, 3, 4], vec![1, 2, 4]]);
+    log.run(join(1, 3, Some("cyd"), Role::Attendee));
+    assert_eq!(seen_by(&log, Some(2)), [1, 2, 4], "she has not connected yet");
+    log.open(3, 30);
+    assert_eq!(seen_by(&log, Some(2)), [1, 2, 3, 4]);
+}
+
+#[test]
 fn a_breakout_room_shows_its_people_only_to_each_other() {
     let mut log = webinar();
     log.add_guest(4, Device::default());
@@ -111,6 +125,18 @@ fn an_attendee_enters_a_webinar_unseen_and_can_then_turn_their_devices_on() {
     publish(&mut log, 4, &SILENT[..1]);
     publish(&mut log, 4, &[SILENT[0], ALL_ON[1]]);
     assert_eq!(seen_by(&log, Some(2)), [1, 2, 4], "the camera was turned on deliberately");
+}
+
+#[test]
+fn a_camera_that_follows_the_microphone_starts_muted_too() {
+    for microphone in [ALL_ON[0], SILENT[0]] {
+        let mut log = open_webinar(7, "web");
+        publish(&mut log, 4, &[microphone]);
+        publish(&mut log, 4, &[SILENT[0], ALL_ON[1]]);
+        assert_eq!((tracks(&log, 4), seen_by(&log, Some(2))), (SILENT.to_vec(), vec![1, 2]));
+        publish(&mut log, 4, &[SILENT[0], ALL_ON[1]]);
+        assert_eq!(seen_by(&log, Some(2)), [1, 2, 4], "unmuting it is deliberate");
+    }
 }
 
 #[test]

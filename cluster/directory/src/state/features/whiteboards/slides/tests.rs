@@ -354,3 +354,27 @@ fn a_held_deck_outlasts_its_owners_erasure_until_the_release() {
         assert!(is_gone(&log) && log.state.forgot_at() == log.index);
     }
 }
+
+#[test]
+fn only_what_was_drawn_backstage_leaves_the_slides_when_it_ends_in_either_way() {
+    use crate::state::features::whiteboards::tests::{draw, drawn};
+    let (id, on_deck) = (meeting(1), |n| draw(1, deck_in(1).uuid().as_u128(), vec![drawn(n, 1, 1, 1, "{}")]));
+    let go_live = Command::Schedule(ScheduleCommand::GoLive { meeting: id, keeps_drawings: false });
+    for end in [go_live, Command::EndMeeting { meeting: id }] {
+        let mut log = Log::with_node();
+        log.run(Command::SetClusterVersion { version: 7 });
+        let mut new = new_meeting(1);
+        (new.webinar.backstage, new.features.whiteboard_enabled) = (true, true);
+        let start = Command::StartMeeting { meeting: id };
+        for command in [Command::CreateMeeting(Arc::new(new)), create(1, None), on_deck(1), start, on_deck(2), end] {
+            assert!(!matches!(log.run(command), Applied::Rejected(_)));
+        }
+        let drawings = |one: &Whiteboard| {
+            let kept = log.state.elements(one.id).filter(|(_, element)| !element.is_deleted());
+            format!("{}: {}", one.name, kept.map(|(id, _)| id.as_str()).collect::<String>())
+        };
+        let mut all: Vec<String> = log.state.whiteboards(id).map(drawings).collect();
+        all.sort();
+        assert_eq!(all, ["Backstage: Lecture: element-2", "Lecture: element-1"]);
+    }
+}
