@@ -52,8 +52,8 @@ impl SrtpPair {
         })
     }
 
-    /// Encrypts an RTP packet, unless its header is invalid.
-    pub fn seal_rtp(&self, packet: &mut Vec<u8>, rollovers: u8) {
+    /// Encrypts an RTP packet, unless its header is invalid. Empties it if its index was used before.
+    pub fn seal_rtp(&mut self, packet: &mut Vec<u8>, rollovers: u8) {
         if let Some(Header { length, ssrc, sequence, .. }) = Header::read(packet) {
             self.0.seal_rtp(packet, 0, length, ssrc, u64::from(rollovers) << 16 | u64::from(sequence));
         }

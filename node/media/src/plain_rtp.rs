@@ -80,7 +80,7 @@ impl RtpWriter {
         let (first, sequence) = ([0x80, u8::from(marker) << 7 | payload_type], rtp::low_16(self.index));
         let mut packet =
             [&first[..], &sequence.to_be_bytes(), &timestamp.to_be_bytes(), &self.ssrc.to_be_bytes(), payload].concat();
-        if let Some(sealer) = &self.sealer {
+        if let Some(sealer) = &mut self.sealer {
             let header = packet.len() - payload.len();
             sealer.seal_rtp(&mut packet, 0, header, self.ssrc, self.index);
         }

@@ -10,8 +10,8 @@
 //! derivation, and RFC 7714 defines AES-GCM.
 //!
 //! **Invariant:** a key and nonce are used for one packet only. A nonce consists of SSRC and index. str0m does not get
-//! the keys. The index of an RTP packet is its extended sequence number, which the forwarder assigns once; RTCP has a
-//! counter.
+//! the keys. The index of an RTP packet is its extended sequence number, which [`Sealer`] accepts only once
+//! ([`indices`]). RTCP has one counter for all SSRCs, which never wraps.
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,10 +23,12 @@ use aws_lc_rs::hmac::{self, HMAC_SHA1_FOR_LEGACY_USE_ONLY};
 use aws_lc_rs::iv::FixedLength;
 
 mod dtls;
+mod indices;
 pub(crate) mod keys;
 mod replay;
 mod sources;
 
+use indices::Indices;
 use keys::{Direction, Profile, SrtpKeys};
 use replay::Replays;
 use sources::Sources;
@@ -184,18 +186,27 @@ fn xor(bytes: &mut [u8], with: &[u8]) {
     bytes.iter_mut().zip(with).for_each(|(byte, with)| *byte ^= with);
 }
 
-/// Encrypts the RTP and RTCP that we send.
+/// Encrypts the RTP and RTCP that we send. A packet that would reuse a nonce is refused: it is removed from its buffer,
+/// so that it can't leave unencrypted.
 #[derive(Debug)]
 pub(crate) struct Sealer {
     rtp: Cipher,
     rtcp: Cipher,
+    rtp_indices: Indices,
     rtcp_index: u32,
+    refused: u64,
 }
 
 impl Sealer {
     pub(crate) fn new(keys: &SrtpKeys) -> Self {
         let cipher = |purpose| Cipher::new(keys, Direction::Sent, purpose);
-        Self { rtp: cipher(Purpose::Rtp), rtcp: cipher(Purpose::Rtcp), rtcp_index: 0 }
+        let (rtp, rtcp) = (cipher(Purpose::Rtp), cipher(Purpose::Rtcp));
+        Self { rtp, rtcp, rtp_indices: Indices::default(), rtcp_index: 0, refused: 0 }
+    }
+
+    /// The number of packets that were refused since the last call.
+    pub(crate) const fn take_refused(&mut self) -> u64 {
+        std::mem::replace(&mut self.refused, 0)
     }
 
     /// The number of bytes that encryption adds to an RTP packet.
@@ -205,7 +216,11 @@ impl Sealer {
 
     /// Encrypts the RTP packet that starts at `start` and fills the rest of `packet`, with a header of `header` bytes.
     /// `index` is its extended sequence number: the receiver counts roll-overs from 0.
-    pub(crate) fn seal_rtp(&self, packet: &mut Vec<u8>, start: usize, header: usize, ssrc: u32, index: u64) {
+    pub(crate) fn seal_rtp(&mut self, packet: &mut Vec<u8>, start: usize, header: usize, ssrc: u32, index: u64) {
+        if !self.rtp_indices.claim(ssrc, index) {
+            self.refused += 1;
+            return packet.truncate(start);
+        }
         match &self.rtp {
             Cipher::Gcm { key, salt } => {
                 let (header, payload) = packet[start..].split_at_mut(header);
@@ -226,7 +241,11 @@ impl Sealer {
     pub(crate) fn seal_rtcp(&mut self, packet: &mut Vec<u8>) {
         let Some((clear, _)) = packet.split_first_chunk::<RTCP_CLEAR>() else { return };
         let ssrc = ssrc_of(clear);
-        self.rtcp_index = (self.rtcp_index + 1) & !ENCRYPTED;
+        if self.rtcp_index + 1 == ENCRYPTED {
+            self.refused += 1;
+            return packet.clear();
+        }
+        self.rtcp_index += 1;
         let trailer = (ENCRYPTED | self.rtcp_index).to_be_bytes();
         match &self.rtcp {
             Cipher::Gcm { key, salt } => {

@@ -58,6 +58,8 @@ pub struct Stats {
     pub excess_packets: u64,
     /// NACKs, keyframe requests and transport-wide feedback that exceeded the rate limit and were dropped.
     pub excess_feedback: u64,
+    /// Packets to clients that were dropped because they would have reused an SRTP nonce, which is a bug.
+    pub seals_refused: u64,
     /// RTP packets forwarded to slots, without retransmissions.
     pub packets_forwarded: u64,
     /// The total payload of those packets in bytes.

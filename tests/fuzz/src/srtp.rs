@@ -20,6 +20,9 @@ pub fn srtp(data: &[u8]) {
                 (true, false) => pair.seal_rtp(&mut packet, kind >> 3),
                 (false, _) => {}
             }
+            if is_sealed && packet.is_empty() {
+                continue;
+            }
             if let Some(last) = plain.last().filter(|_| is_damaged) {
                 let at = usize::from(*last) % packet.len();
                 packet[at] ^= 1;

@@ -191,7 +191,7 @@ impl Egress {
         csrc: u32,
         packet: &Packet,
     ) -> bool {
-        let Some(sealer) = &self.sealer else { return false };
+        let Some(sealer) = &mut self.sealer else { return false };
         let level = packet.audio_level.map(|level| (level, packet.voice == Some(true)));
         let payload = if packet.codec.is_audio() {
             self.audio.count(packet.payload.len(), format.red.is_some());
@@ -206,6 +206,9 @@ impl Egress {
         };
         let sent = Sent { header, csrc, format, payload, at: now, retransmitted_at: None };
         let sealed = self.out.put(now, sealer, stream, &sent, None, level);
+        if sealed.is_empty() {
+            return true;
+        }
         if packet.codec.is_audio() && format.red.is_none() {
             self.audio.duplicate(now, sealed);
         }
@@ -323,7 +326,7 @@ impl Egress {
         while let Some(sealed) = self.audio.poll_duplicate(now) {
             self.out.repeat(&sealed);
         }
-        if let Some(sealer) = &self.sealer {
+        if let Some(sealer) = &mut self.sealer {
             self.repair.handle_timeout(now, sealer, &mut self.out, slots);
         }
         let estimator = &self.out.estimator;
@@ -335,7 +338,7 @@ impl Egress {
 
     /// Sends a probe: a burst of retransmissions from the busiest video stream, or of padding when no video is sent.
     fn send_probe(&mut self, now: Instant, slots: &mut [Slot]) {
-        let Some(sealer) = &self.sealer else { return };
+        let Some(sealer) = &mut self.sealer else { return };
         let shown = |slot: &Slot| slot.forwarder.current().is_some();
         let streams = slots.iter_mut().filter_map(|slot| Some((shown(slot), slot.stream.as_mut()?)));
         let with_rtx = streams.filter(|(_, stream)| stream.active && stream.rtx.is_some());
@@ -383,6 +386,11 @@ impl Egress {
     /// Moves the packets to send to `outputs`.
     pub(super) fn take(&mut self, outputs: &mut Vec<SessionOutput>) {
         let Some(path) = self.route.path() else { return };
+        let refused = self.sealer.as_mut().map_or(0, Sealer::take_refused);
+        if refused > 0 {
+            self.out.trains.remove_empty();
+            outputs.push(SessionOutput::SealRefused(refused));
+        }
         outputs.extend(self.out.trains.take().map(|train| SessionOutput::Transmit { path, train }));
     }
 }

@@ -26,6 +26,8 @@ pub(crate) enum SessionOutput {
     KeyframeRequested(usize),
     /// The number of feedback messages that exceeded the rate limit.
     Excess(u64),
+    /// The number of packets that were dropped because they would have reused an SRTP nonce.
+    SealRefused(u64),
     /// The connection has ended.
     Closed(CloseReason),
 }

@@ -131,6 +131,7 @@ impl Sfu {
                 });
             }
             SessionOutput::Excess(count) => self.effects.stats.excess_feedback += count,
+            SessionOutput::SealRefused(count) => self.effects.stats.seals_refused += count,
             SessionOutput::Closed(reason) => self.drop_session(key, reason),
         }
     }
@@ -200,6 +201,7 @@ impl Sfu {
                 | SessionOutput::BandwidthDropped
                 | SessionOutput::KeyframeRequested(_)
                 | SessionOutput::Excess(_)
+                | SessionOutput::SealRefused(_)
                 | SessionOutput::Closed(_) => {}
             }
         }

@@ -44,7 +44,7 @@ fn aes_gcm_matches_the_rfc() {
     let key = UnboundKey::new(&AES_128_GCM, &hex("000102030405060708090a0b0c0d0e0f")).unwrap();
     let salt = hex("517569642070726f2071756f").try_into().unwrap();
     let rtp = Cipher::Gcm { key: LessSafeKey::new(key), salt };
-    let sealer = Sealer { rtp, ..Sealer::new(&pair(SrtpProfile::AEAD_AES_128_GCM).0) };
+    let mut sealer = Sealer { rtp, ..Sealer::new(&pair(SrtpProfile::AEAD_AES_128_GCM).0) };
     let mut packet = [header, text].concat();
     sealer.seal_rtp(&mut packet, 0, 12, 0x5501_a0b2, 0xf17b);
     let expected =
@@ -72,8 +72,8 @@ fn a_protected_packet_is_accepted_once() {
 fn authentic_rtp_is_accepted_once_also_across_a_roll_over() {
     for profile in PROFILES {
         let (ours, theirs) = pair(profile);
-        let (sealer, mut opener) = (Sealer::new(&ours), Opener::new(&theirs));
-        let seal = |index: u64| {
+        let (mut sealer, mut opener) = (Sealer::new(&ours), Opener::new(&theirs));
+        let mut seal = |index: u64| {
             let [.., high, low] = index.to_be_bytes();
             let mut packet = vec![0x80, 96, high, low, 0, 0, 0, 0, 0, 0, 0, 1, 7, 7, 7];
             sealer.seal_rtp(&mut packet, 0, 12, 1, index);
@@ -92,6 +92,33 @@ fn authentic_rtp_is_accepted_once_also_across_a_roll_over() {
             assert_eq!(open(&packet), Opened::Replayed, "{profile}");
         }
     }
+}
+
+#[test]
+fn an_rtp_index_is_sealed_once_for_each_ssrc() {
+    for profile in PROFILES {
+        let mut sealer = Sealer::new(&pair(profile).0);
+        let seal = |(ssrc, index)| {
+            let mut train = vec![7; 5 + 12 + 3];
+            sealer.seal_rtp(&mut train, 5, 12, ssrc, index);
+            train.len() - 5
+        };
+        let lengths = [(1, 8), (1, 9), (1, 9), (2, 9), (1, 12), (1, 10), (1, 10), (1, 8), (1, 1 << 48 | 13)].map(seal);
+        let whole = 12 + 3 + sealer.rtp_overhead();
+        assert_eq!(lengths, [whole, whole, 0, whole, whole, whole, 0, 0, 0], "{profile}");
+        assert_eq!([sealer.take_refused(), sealer.take_refused()], [4, 0], "{profile}");
+    }
+}
+
+#[test]
+fn the_rtcp_index_does_not_wrap() {
+    let mut sealer = Sealer { rtcp_index: ENCRYPTED - 2, ..Sealer::new(&pair(SrtpProfile::AEAD_AES_128_GCM).0) };
+    let is_sent = [(); 3].map(|()| {
+        let mut packet = vec![0x80, 201, 0, 1, 1, 2, 3, 4];
+        sealer.seal_rtcp(&mut packet);
+        !packet.is_empty()
+    });
+    assert_eq!((is_sent, sealer.take_refused()), ([true, false, false], 2));
 }
 
 proptest! {

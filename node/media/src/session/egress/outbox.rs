@@ -37,11 +37,11 @@ impl Outbox {
         self.trains.buffer_for(sealed.len(), false).extend_from_slice(sealed);
     }
 
-    /// Writes a packet to the end of a train, and returns it in its encrypted form.
+    /// Writes a packet to the end of a train, and returns it in its encrypted form: empty if the sealer refuses it.
     pub(super) fn put(
         &mut self,
         now: Instant,
-        sealer: &Sealer,
+        sealer: &mut Sealer,
         stream: &Stream,
         sent: &Sent,
         rtx: Option<(RtxStream, u8)>,
@@ -84,7 +84,7 @@ impl Outbox {
     }
 
     /// Sends a packet that consists of padding (RFC 3550 §5.1), on the RTX stream, where it does not interrupt a frame.
-    pub(super) fn pad(&mut self, now: Instant, sealer: &Sealer, stream: &mut Stream) {
+    pub(super) fn pad(&mut self, now: Instant, sealer: &mut Sealer, stream: &mut Stream) {
         let Some(pt) = stream.rtx_format() else { return };
         let Some(rtx) = &mut stream.rtx else { return };
         let RtxStream { ssrc, sequence } = *rtx;
@@ -105,7 +105,7 @@ impl Outbox {
     }
 
     /// Retransmits a packet on the RTX stream (RFC 4588).
-    pub(super) fn retransmit(&mut self, now: Instant, sealer: &Sealer, stream: &mut Stream, sent: &Sent) {
+    pub(super) fn retransmit(&mut self, now: Instant, sealer: &mut Sealer, stream: &mut Stream, sent: &Sent) {
         let (Some(rtx), Some(pt)) = (&mut stream.rtx, sent.format.rtx) else { return };
         let this = *rtx;
         rtx.sequence += 1;

@@ -72,7 +72,7 @@ impl Repair {
     pub(super) fn handle_nack(
         &mut self,
         now: Instant,
-        sealer: &Sealer,
+        sealer: &mut Sealer,
         out: &mut Outbox,
         stream: &mut Stream,
         sequence: u16,
@@ -102,7 +102,7 @@ impl Repair {
     }
 
     /// Sends the copies that are due, as far as there is bandwidth for them.
-    pub(super) fn handle_timeout(&mut self, now: Instant, sealer: &Sealer, out: &mut Outbox, slots: &mut [Slot]) {
+    pub(super) fn handle_timeout(&mut self, now: Instant, sealer: &mut Sealer, out: &mut Outbox, slots: &mut [Slot]) {
         while let Some(&Pending { due, ssrc, sequence, copies }) = self.pending.front()
             && due <= now
         {
@@ -128,7 +128,7 @@ fn copies(loss: f64) -> u8 {
 }
 
 /// Sends one copy: on the RTX stream if the packet's codec has one, and otherwise unchanged.
-fn retransmit(now: Instant, sealer: &Sealer, out: &mut Outbox, stream: &mut Stream, sequence: u16) {
+fn retransmit(now: Instant, sealer: &mut Sealer, out: &mut Outbox, stream: &mut Stream, sequence: u16) {
     if let Some(sent) = stream.find(now, sequence).cloned() {
         out.retransmit(now, sealer, stream, &sent);
     } else if let Some(sent) = stream.raw_packets.find(now, sequence) {

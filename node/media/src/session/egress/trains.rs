@@ -35,6 +35,11 @@ impl Trains {
         self.trains.push(Train::single(contents));
     }
 
+    /// Removes the batches whose only datagram was taken back.
+    pub(crate) fn remove_empty(&mut self) {
+        self.trains.retain(|train| !train.contents.is_empty());
+    }
+
     /// Removes and returns all batches in order.
     pub(crate) fn take(&mut self) -> impl Iterator<Item = Train> {
         self.trains.drain(..)

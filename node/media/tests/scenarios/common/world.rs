@@ -35,6 +35,13 @@ struct Worker {
     sfu: Sfu,
 }
 
+/// No scenario may lead to an SRTP index being used twice.
+impl Drop for Worker {
+    fn drop(&mut self) {
+        assert!(std::thread::panicking() || self.sfu.stats().seals_refused == 0, "SRTP has refused packets");
+    }
+}
+
 /// Captured packets with their senders, which an attacker could replay.
 #[derive(Debug, Default)]
 pub(crate) struct Captured {

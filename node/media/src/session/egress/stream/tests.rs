@@ -84,15 +84,31 @@ fn a_packet_that_is_gone_at_its_first_nack_needs_one_keyframe() {
 }
 
 #[test]
+fn a_repeated_index_leaves_nothing_to_send_but_a_retransmission_does() {
+    let now = start();
+    let mut sealer = Sealer::new(&SrtpKeys::new(&[0; 56], SrtpProfile::AEAD_AES_128_GCM, false).unwrap());
+    let (mut stream, mut out) = (stream(now, 0..1), Outbox::new(now));
+    let sent = stream.find(now, 0).unwrap().clone();
+    assert!(!out.put(now, &mut sealer, &stream, &sent, None, None).is_empty());
+    assert_eq!(out.trains.take().count(), 1);
+    assert!(out.put(now, &mut sealer, &stream, &sent, None, None).is_empty());
+    out.trains.remove_empty();
+    assert_eq!(out.trains.take().count(), 0);
+    (0..3).for_each(|_| out.retransmit(now, &mut sealer, &mut stream, &sent));
+    assert_eq!(out.trains.take().map(|train| train.datagrams().len()).sum::<usize>(), 3);
+    assert_eq!(sealer.take_refused(), 1);
+}
+
+#[test]
 fn padding_keeps_a_frame_in_one_train_for_clients_that_get_probes() {
     let now = start();
-    let sealer = Sealer::new(&SrtpKeys::new(&[0; 56], SrtpProfile::AEAD_AES_128_GCM, false).unwrap());
     let trains = [Some(3), None].map(|transport_sequence| {
+        let mut sealer = Sealer::new(&SrtpKeys::new(&[0; 56], SrtpProfile::AEAD_AES_128_GCM, false).unwrap());
         let (mut stream, mut out) = (stream(now, 0..3), Outbox::new(now));
         (stream.extensions.transport_sequence, out.longest_payload) = (transport_sequence, 10);
         for (sequence, length) in [(0, 9), (1, 10), (2, 10)] {
             let sent = Sent { payload: vec![0; length].into(), ..stream.find(now, sequence).unwrap().clone() };
-            out.put(now, &sealer, &stream, &sent, None, None);
+            out.put(now, &mut sealer, &stream, &sent, None, None);
         }
         out.trains.take().count()
     });
