@@ -1,8 +1,9 @@
 //! The Raft group: openraft behind the [`plenary_directory::directory::Directory`] interface.
 //!
 //! [`RaftNode`] is one member. It proposes commands (`propose`), responds to the other members (`serve`), calls them
-//! (`network`) and detects their failures (`probe`). The leader also sends heartbeats (`heartbeat`) and maintains the
-//! `membership`. In a large cluster, most nodes get the log through the `tree`. `distance` adapts the group to long round
+//! (`network`) and detects their failures (`probe`). The leader tries each command before it appends it (`sequencer`,
+//! `panics`), sends heartbeats (`heartbeat`) and maintains the `membership`.
+//! In a large cluster, most nodes get the log through the `tree`. `distance` adapts the group to long round
 //! trips, and `disks` keeps it working around a full disk. If the majority is permanently lost, `recovery` continues with
 //! one survivor. openraft's types never leave this crate.
 
@@ -22,6 +23,7 @@ mod measure;
 mod membership;
 mod network;
 mod node;
+mod panics;
 mod pending;
 mod probe;
 mod propose;
@@ -30,8 +32,10 @@ mod read_rounds;
 mod receive;
 mod recovery;
 mod rpc;
+mod sequencer;
 mod serve;
 mod time;
+mod timers;
 mod transfer;
 pub(crate) mod tree;
 mod voters;

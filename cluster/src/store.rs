@@ -40,6 +40,7 @@ mod snapshot;
 mod space;
 mod sync;
 pub(crate) mod sync_time;
+mod trial;
 mod wal;
 
 #[cfg(test)]
@@ -56,11 +57,12 @@ pub use backup::{create_store, read_state, write_state};
 pub(crate) use copy::copy_log;
 pub(crate) use fingerprint::Fingerprints;
 pub(crate) use log::LogStore;
-pub(crate) use machine::{StateMachine, View};
+pub(crate) use machine::{PANICS_ALONE, StateMachine, View};
 #[cfg(test)]
 pub(crate) use packs::PACKED_ABOVE;
 pub(crate) use snapshot::{SnapshotFile, SnapshotWriter, Snapshots};
 pub(crate) use space::DiskSpace;
+pub(crate) use trial::{Trial, unless_panicking};
 #[cfg(feature = "simulation")]
 pub(crate) use {
     machine::{APPLIED_KEY, MEMBERSHIP_KEY},

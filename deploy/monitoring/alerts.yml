@@ -107,6 +107,13 @@ groups:
           summary: "{{ $labels.instance }} has found that the replicated states of two nodes differ."
           runbook: docs/operators/alerts.md#plenarystateconflict
 
+      - alert: PlenaryCommandPanicked
+        expr: increase(plenary_directory_panics_total[1h]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has rejected a change because of a bug."
+          runbook: docs/operators/alerts.md#plenarycommandpanicked
+
       - alert: PlenarySettingsDiffer
         expr: plenary_settings_differing > 0
         for: 15m
@@ -307,10 +314,12 @@ groups:
           runbook: docs/operators/alerts.md#plenaryhttperrors
 
       - alert: PlenaryMediaFaults
-        expr: sum without (worker) (increase(plenary_media_faults_total[1h])) > 0
+        expr: >
+          sum without (worker) (increase(plenary_media_faults_total[1h])) > 0
+          or sum without (worker) (increase(plenary_media_srtp_refused_packets_total[1h])) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has closed a session because of a bug."
+          summary: "{{ $labels.instance }} has closed a session or dropped its packets because of a bug."
           runbook: docs/operators/alerts.md#plenarymediafaults
 
   - name: plenary-storage

@@ -31,6 +31,7 @@ mod machine;
 mod mail;
 mod media;
 mod model_servers;
+mod panics;
 mod peers;
 mod platforms;
 mod probes;
@@ -134,6 +135,7 @@ impl Doctor {
         }
         findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
+        findings.extend(panics::check(&state, self.directory.time()));
         findings.extend(streams::check(state.streams()));
         findings.extend(jobs::check(&state, &self.config, self.directory.time()));
         findings.extend(api_keys::check(&state.suspended_keys()));

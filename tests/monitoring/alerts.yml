@@ -132,6 +132,15 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryStateConflict"}', value: 1 }] }
 
+  - name: PlenaryCommandPanicked
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_directory_panics_total{job="plenary",instance="a"}', values: 0x19 1x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryCommandPanicked"}', value: 1 }] }
+
   - name: PlenarySettingsDiffer
     interval: 1m
     input_series:
@@ -379,6 +388,15 @@ tests:
     input_series:
       - *up
       - { series: 'plenary_media_faults_total{job="plenary",instance="a",worker="0"}', values: 0x19 1x10 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryMediaFaults"}', value: 1 }] }
+
+  - name: PlenaryMediaFaults for a reused SRTP index
+    interval: 1m
+    input_series:
+      - *up
+      - { series: 'plenary_media_srtp_refused_packets_total{job="plenary",instance="a",worker="0"}', values: 0x19 1x10 }
     promql_expr_test:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryMediaFaults"}', value: 1 }] }

@@ -3,6 +3,7 @@
 mod cut_off;
 mod failover;
 mod moving;
+mod panics;
 mod placement;
 mod recovery;
 mod service_manager;

@@ -27,6 +27,7 @@ mod index;
 mod invariant;
 mod jobs;
 mod objects;
+mod panics;
 mod pending_resume;
 mod preview;
 mod records;
@@ -184,6 +185,7 @@ pub use idempotency::REQUESTS_CAP;
 use index::Index;
 pub use jobs::{Backlog, Backoff, Bar, JOBS_PER_COMMAND, Job, JobCommand, JobRecord, Queue};
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
+pub use panics::Panics;
 pub use pending_resume::PendingResume;
 pub use records::presence::Stay;
 pub use rejection::Rejection;
@@ -390,6 +392,8 @@ macro_rules! for_each_table {
             203 since 6: pack_gaps: Table<(MeetingId, FileId), u64> => kept,
             /// The meetings that each user has removed from their agenda.
             210 since 4: hidden_meetings: Table<((TenantId, UserId), MeetingId), ()> => kept,
+            /// By [`Command::kind`].
+            216 since 7: panics: Table<String, crate::state::Panics> => kept,
             /// The cluster time before a jump that is not confirmed; at most one row. See [`State::time_jump`].
             215 since 4: time_jumps: Table<u32, Timestamp> => kept,
             /// The user or API key that made each secret. A row is removed with its secret.

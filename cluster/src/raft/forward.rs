@@ -153,7 +153,7 @@ impl RaftNode {
         ATTEMPT_TIMEOUT + 2 * self.longest_round_trip()
     }
 
-    fn expected_commit_time(&self) -> Duration {
+    pub(super) fn expected_commit_time(&self) -> Duration {
         MAX_COMMIT_TIME.min(*self.commit_time.lock())
     }
 

@@ -27,6 +27,7 @@ pub fn rewrite_request(request: &Bytes) -> Option<Bytes> {
         Kind::RequestTransfer => rewrite::<Option<NodeId>, _>(kind, body),
         Kind::Suspects => rewrite::<ObserverReport, _>(kind, body),
         Kind::Tree => rewrite::<TreeRequest, _>(kind, body),
+        Kind::Try => rewrite::<(u64, Proposal), _>(kind, body),
         // These requests have no body; trailing bytes are ignored.
         Kind::ReadIndex | Kind::Probe | Kind::Distance => {
             Some(encode_request(kind, &()).expect("nothing can be written"))
@@ -54,6 +55,7 @@ pub fn rewrite_reply(request: &Bytes, reply: &Bytes) -> Option<Bytes> {
         Kind::RequestTransfer => rewrite_response::<TransferReply, _>(reply),
         Kind::Suspects => rewrite_response::<Timestamp, _>(reply),
         Kind::Tree => rewrite_response::<TreeReply, _>(reply),
+        Kind::Try => rewrite_response::<Option<bool>, _>(reply),
         Kind::Probe => rewrite_response::<(), _>(reply),
         Kind::Distance => rewrite_response::<Option<u64>, _>(reply),
     }

@@ -8,16 +8,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use openraft::Instant as _;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, NodeStatus};
-use plenary_directory::state::{Command, DueCommands, State};
+use plenary_directory::state::{Command, State};
 
 use super::compaction::Compaction;
 use super::disks::DiskTimers;
 use super::idle::{Activity, IDLE_INTERVAL};
 use super::node::RaftNode;
+use super::timers::Timers;
 use crate::health::failure_detector::Epochs;
 use crate::runtime::{Instant, now, sleep_until};
 
@@ -64,7 +64,7 @@ struct Liveness {
     up: Arc<Epochs>,
     /// See [`NODES_PER_SKIPPED_TICK`].
     ticks_until_review: usize,
-    due: DueCommands,
+    timers: Timers,
     compaction: Compaction,
     disk: DiskTimers,
 }
@@ -138,7 +138,7 @@ impl RaftNode {
         self.check_clocks(&state, leads).await;
         let hands_over = self.act_on_disk(&mut liveness.disk, &state).await;
         if !leads || hands_over {
-            liveness.due = DueCommands::default();
+            liveness.timers = Timers::default();
             return;
         }
         if state.is_removed(self.id) {
@@ -157,9 +157,7 @@ impl RaftNode {
             liveness.ticks_until_review -= 1;
         }
         let led_for = liveness.leads_since.map_or(Duration::ZERO, |since| since.elapsed());
-        for group in liveness.due.groups(&state, self.time(), led_for) {
-            join_all(group.into_iter().map(|command| self.propose_or_log(command))).await;
-        }
+        self.propose_due(&mut liveness.timers, &state, led_for).await;
         let version = state.supported_version();
         if version > state.cluster_version() {
             tracing::info!(version, "every node supports this cluster version; it is raised");

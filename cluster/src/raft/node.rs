@@ -33,6 +33,7 @@ use super::pending::PendingProposals;
 use super::probe;
 use super::read_rounds::{self, Reader};
 use super::receive::IncomingSnapshot;
+use super::sequencer::{self, Request};
 use super::tree::{Tree, TreeShape};
 use super::{Rpc, RpcError};
 use crate::health::clock_skew::SkewDetector;
@@ -141,6 +142,8 @@ pub struct RaftNode {
     pub(super) stop_reason: watch::Sender<Option<String>>,
     /// Proposals to be forwarded to the leader.
     pub(super) forward_queue: mpsc::Sender<ForwardedProposal>,
+    /// Proposals to be appended to the log.
+    pub(super) append_queue: mpsc::Sender<Request>,
     /// Linearizable reads that wait for a round.
     pub(super) read_queue: mpsc::Sender<Reader>,
     tasks: Mutex<Tasks>,
@@ -176,6 +179,7 @@ impl RaftNode {
         let first = random();
         let transfers = Arc::new(AtomicU64::new(u64::from(first) << 16));
         let (forward_queue, forward_requests) = mpsc::channel(forward::QUEUE_SIZE);
+        let (append_queue, append_requests) = mpsc::channel(sequencer::QUEUE_SIZE);
         let (read_queue, readers) = mpsc::channel(read_rounds::QUEUE_SIZE);
         let network = Network { rpc, view: Arc::clone(&view), transfers };
         let tree = Tree::new(shape, log.get_log_reader().await);
@@ -206,11 +210,13 @@ impl RaftNode {
             sequence: AtomicU64::new(u64::from(first) << 16),
             stop_reason: watch::Sender::new(None),
             forward_queue,
+            append_queue,
             read_queue,
             tasks: Mutex::new(Tasks::new()),
         });
         node.tasks.lock().spawn(maintenance::run(Arc::downgrade(&node)));
         node.tasks.lock().spawn(forward::run(Arc::downgrade(&node), forward_requests));
+        node.tasks.lock().spawn(sequencer::run(Arc::downgrade(&node), append_requests));
         node.tasks.lock().spawn(Self::serve_reads(Arc::downgrade(&node), readers));
         node.tasks.lock().spawn(compare::run(Arc::downgrade(&node), node.view.fingerprints()));
         node.tasks.lock().spawn(heartbeat::run(Arc::downgrade(&node)));

@@ -1,7 +1,7 @@
 //! Proposals from any node.
 //!
 //! ```text
-//! propose ─► is this node the leader? ── yes ─► set the time ─► log ─► applied here
+//! propose ─► is this node the leader? ── yes ─► sequencer ─► log ─► applied here
 //!               │ no
 //!               └─► forward to the leader ([`super::forward`]) ─► response ─► wait until applied here
 //! ```
@@ -16,7 +16,6 @@ use std::time::Duration;
 
 use openraft::Instant as _;
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, RaftError};
 use plenary_directory::directory::{ProposeError, Written};
 use plenary_directory::model::{Author, NodeId};
 use plenary_directory::planted;
@@ -27,8 +26,7 @@ use super::acknowledge::STALL_TIMEOUT;
 use super::config::HEARTBEAT_INTERVAL;
 use super::node::RaftNode;
 use super::wire::ProposeReply;
-use crate::runtime::{Instant, now, random_below, timeout_at};
-use crate::types::TypeConfig;
+use crate::runtime::{Instant, now, random_below, sleep_until, timeout_at};
 
 /// Deadline of a call between nearby nodes. It is long enough for an election after the leader has crashed.
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -38,6 +36,9 @@ const SLOW_COMMIT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// Delay between two attempts, unless a leader is elected earlier.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
+
+/// How long the rejection of a command that has panicked is delayed, so that a caller that repeats it can't flood the log.
+const PANIC_DELAY: Duration = Duration::from_millis(250);
 
 /// The retry delay that is suggested to callers.
 pub(super) const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -75,7 +76,12 @@ impl RaftNode {
             let (id, time) = (self.next_proposal_id(false), self.clock.now());
             self.submit(Proposal { id, time, command: raise, author: None }, deadline).await?;
         }
+        let is_batch = matches!(proposal.command, Command::Batch(_));
         let (revision, applied) = self.submit(proposal, deadline).await?;
+        // The commands of a batch are proposed again one by one, and most of them work.
+        if matches!(applied, Applied::Rejected(Rejection::Panicked)) && !is_batch {
+            sleep_until(now() + PANIC_DELAY).await;
+        }
         match applied {
             // This node's epoch changed meanwhile, and an earlier attempt may or may not have been applied.
             Applied::Rejected(Rejection::ProposalExpired) if !planted!(UnknownReportedRefused) => {
@@ -149,8 +155,8 @@ impl RaftNode {
         reply
     }
 
-    /// Stamps a proposal with this node's time and appends it to the log, unless it has to be refused.
-    async fn append(&self, mut proposal: Proposal, deadline: Instant) -> ProposeReply {
+    /// Appends a proposal to the log, unless it has to be refused.
+    async fn append(&self, proposal: Proposal, deadline: Instant) -> ProposeReply {
         let last_log = self.with_metrics(|metrics| metrics.last_log_index.filter(|_| metrics.state.is_leader()));
         if self.pending.stalled_for(self.read_state().revision(), last_log.unwrap_or(0)) > 2 * STALL_TIMEOUT {
             return ProposeReply::Unavailable;
@@ -165,15 +171,7 @@ impl RaftNode {
             let revision = self.read_state().revision();
             return ProposeReply::Written { revision, applied: Applied::Rejected(Rejection::QuorumNeedsNode) };
         }
-        proposal.time = self.time();
-        match self.await_commit(deadline, self.raft.client_write(proposal)).await {
-            Some(Ok(response)) => {
-                let Outcome { revision, applied } = response.data;
-                ProposeReply::Written { revision, applied }
-            }
-            Some(Err(RaftError::APIError(error))) => reply_for(error),
-            Some(Err(RaftError::Fatal(_))) | None => ProposeReply::Unavailable,
-        }
+        self.await_commit(deadline, self.commit(proposal)).await.unwrap_or(ProposeReply::Unavailable)
     }
 
     /// Whether a call with this deadline still waits for a commit.
@@ -239,15 +237,6 @@ impl RaftNode {
     fn next_proposal_id(&self, is_registration: bool) -> ProposalId {
         let epoch = if is_registration { 0 } else { self.epoch() };
         ProposalId { proposer: self.id, epoch, sequence: self.next_sequence() }
-    }
-}
-
-fn reply_for(error: ClientWriteError<TypeConfig>) -> ProposeReply {
-    match error {
-        ClientWriteError::ForwardToLeader(forward) => ProposeReply::NotLeader { leader: forward.leader_id },
-        ClientWriteError::LogEntryDiscarded(_)
-        | ClientWriteError::ChangeMembershipError(_)
-        | ClientWriteError::PreconditionFailed(_) => ProposeReply::Unavailable,
     }
 }
 

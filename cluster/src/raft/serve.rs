@@ -61,6 +61,10 @@ impl RaftNode {
                 reply(&self.clock.now())
             }
             Kind::Tree => reply(&self.serve_tree(from, body.decode().map_err(to_text)?).await?),
+            Kind::Try => {
+                let (revision, proposal): (u64, Proposal) = body.decode().map_err(to_text)?;
+                reply(&self.try_for_leader(revision, &proposal).await)
+            }
             Kind::Probe => reply(&()),
             Kind::Distance => reply(&self.majority_distance()),
             Kind::RequestTransfer => reply(&self.offer_leadership(body.decode().map_err(to_text)?).await),

@@ -4,6 +4,7 @@ mod clock_skew;
 mod full_disk;
 mod lost_majority;
 mod mesh;
+mod panics;
 mod proposals;
 mod recovery;
 mod snapshots;

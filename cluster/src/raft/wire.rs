@@ -52,10 +52,11 @@ pub(crate) enum Kind {
     Probe = 11,
     Distance = 12,
     Tree = 13,
+    Try = 14,
 }
 
 impl Kind {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 14] = [
         Self::Append,
         Self::Vote,
         Self::PreVote,
@@ -69,6 +70,7 @@ impl Kind {
         Self::Probe,
         Self::Distance,
         Self::Tree,
+        Self::Try,
     ];
 }
 

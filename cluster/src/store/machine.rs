@@ -14,7 +14,7 @@ use openraft::entry::EntryPayload;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine, Snapshot};
 use plenary_directory::changes::Changes;
 use plenary_directory::record::decode;
-use plenary_directory::state::{Applied, Change, Event, Outcome, State};
+use plenary_directory::state::{Applied, Change, Event, Outcome, Proposal, State};
 use tokio::sync::watch;
 
 use super::StorageFault;
@@ -26,6 +26,7 @@ use super::rows::Rows;
 use super::snapshot::{SnapshotFile, Snapshots};
 use super::space::DiskSpace;
 use super::sync::Durable;
+use super::trial::Trials;
 use crate::runtime::blocking;
 use crate::types::{LogId, SnapshotMeta, StoredMembership, TypeConfig};
 
@@ -42,12 +43,17 @@ const INSTALL_BATCH: usize = 512;
 /// its whole backlog in one call, and the events take several times the size of the log.
 pub(super) const MAX_COLLECTED_EVENTS: usize = 10_000;
 
+/// The advice for a node that stops because only it panics on a command.
+pub(crate) const PANICS_ALONE: &str = "report the panic above, and run the release of the other nodes on this one; if \
+    it does already, check its hardware, and join the cluster again with --replace-data";
+
 /// The data that the state machine shares with readers.
 #[derive(Debug)]
 pub(crate) struct View {
     state: ArcSwap<State>,
     revisions: watch::Sender<u64>,
     pub(crate) changes: Changes,
+    pub(crate) trials: Trials,
     fingerprints: watch::Receiver<Fingerprints>,
     fault: watch::Receiver<Option<String>>,
 }
@@ -112,6 +118,7 @@ impl StateMachine {
             state: ArcSwap::from_pointee(State::default()),
             revisions: watch::Sender::new(0),
             changes: Changes::default(),
+            trials: Trials::default(),
             fingerprints: fingerprinter.subscribe(),
             fault: writer.fault(),
         };
@@ -231,6 +238,26 @@ impl StateMachine {
         self.rows.set_installing(None)
     }
 
+    /// Applies a committed proposal, unless this node has done so as the leader. Some leader has applied it without a
+    /// panic, so one here stops this node.
+    fn apply_proposal(
+        &self,
+        state: &mut State,
+        id: LogId,
+        proposal: &Proposal,
+        events: &mut Vec<Arc<Event>>,
+    ) -> Result<Outcome, io::Error> {
+        if let Some(trial) = self.view.trials.take(id) {
+            *state = Arc::unwrap_or_clone(trial.state);
+            events.extend(trial.events);
+            return Ok(trial.outcome);
+        }
+        self.view.trials.apply(state, id.index(), proposal, events).ok_or_else(|| {
+            let (index, kind) = (id.index(), proposal.command.kind());
+            io::Error::other(format!("this node panics on the committed entry {index} ({kind}): {PANICS_ALONE}"))
+        })
+    }
+
     /// Hands the applied state to the writer of rows and to the readers.
     fn publish(&mut self, state: State, events: &[Arc<Event>]) -> Result<(), io::Error> {
         let (state, applied, membership) = (Arc::new(state), self.applied, self.membership.clone());
@@ -266,8 +293,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 EntryPayload::Normal(proposal) => {
                     #[cfg(feature = "simulation")]
                     let proposal = super::planted::with_apply_bug(proposal, responses.len());
-                    let applied = state.apply_and_collect(index, &proposal, &mut events);
-                    state.outcome(proposal.id, applied)
+                    self.apply_proposal(&mut state, entry.log_id, &proposal, &mut events)?
                 }
                 EntryPayload::Blank => {
                     state.advance(index);

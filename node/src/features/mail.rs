@@ -30,7 +30,7 @@ use plenary_directory::changes::Topic;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Mail, MailKind, MailPause, Meeting, MeetingStatus, RESET_MAIL_LIFETIME, Timestamp};
-use plenary_directory::state::{Applied, Command, Need, Queue, State};
+use plenary_directory::state::{Applied, Command, Need, Queue, Rejection, State};
 use tokio::task::spawn_blocking;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 use tokio_util::sync::CancellationToken;
@@ -368,7 +368,8 @@ impl Mailer {
             pause: pause.filter(|_| is_stored),
         };
         while let Err(error) = self.directory.propose(None, tried.clone()).await {
-            if matches!(error, ProposeError::Rejected(_)) {
+            // After a panic the email is still due, and would be sent again and again.
+            if matches!(error, ProposeError::Rejected(rejection) if rejection != Rejection::Panicked) {
                 return;
             }
             sleep(RETRY_INTERVAL).await;

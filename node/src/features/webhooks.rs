@@ -23,7 +23,7 @@ use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{MeetingId, Timestamp, WebhookId};
 use plenary_directory::state::{
-    AttemptResult, Command, Delivery, DeliveryAttempt, Queue, State, Webhook, WebhookCommand,
+    AttemptResult, Command, Delivery, DeliveryAttempt, Queue, Rejection, State, Webhook, WebhookCommand,
 };
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
@@ -241,7 +241,8 @@ impl WebhookSender {
         let command = Command::Webhook(WebhookCommand::Record(attempts));
         // Retry until the command is committed or rejected. An empty list of results is harmless.
         while let Err(error) = self.directory.propose(None, command.clone()).await {
-            if matches!(error, ProposeError::Rejected(_)) {
+            // After a panic the events are still due, and would be sent again and again.
+            if matches!(error, ProposeError::Rejected(rejection) if rejection != Rejection::Panicked) {
                 break;
             }
             sleep(RETRY_INTERVAL).await;

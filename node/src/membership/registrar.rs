@@ -128,6 +128,8 @@ impl Registrar {
                 }
                 // Retry silently, since `Connectivity` logs the cause.
                 Err(ProposeError::Unavailable { .. }) => tokio::time::sleep(REGISTER_RETRY).await,
+                // This node may have the fix for the leader's bug, and must stay to take over.
+                Err(ProposeError::Rejected(Rejection::Panicked)) => tokio::time::sleep(ANNOUNCE_RETRY).await,
                 Err(error) => return Err(error),
             }
         }

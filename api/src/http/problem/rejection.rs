@@ -162,6 +162,10 @@ impl From<Rejection> for Problem {
                 .in_signalling(ErrorCode::SessionReplaced),
             Rejection::ProposalExpired => Self::new(Code::Conflict, "the change was not committed in time: try again")
                 .in_signalling(ErrorCode::NoQuorum),
+            Rejection::Panicked => Self::new(
+                Code::Internal,
+                "a bug in the server prevents this change, and nothing was changed: ask the operator to report it",
+            ),
             Rejection::Archived => {
                 let message = "the history of this meeting can't be read at the moment, because no node or bucket \
                     has delivered an intact copy: try again after the time in `Retry-After`, or ask the operator";

@@ -21,6 +21,9 @@ impl State {
     /// Like [`State::apply`], and appends the entry's events to `events`, even if they are too many for the outbox.
     pub fn apply_and_collect(&mut self, index: u64, proposal: &Proposal, events: &mut Vec<Arc<Event>>) -> Applied {
         self.advance(index);
+        if let Command::RecordPanic { kind, node } = &proposal.command {
+            return self.record_panic(proposal, kind, *node);
+        }
         self.record_time_jump(proposal);
         self.now = if planted!(TimeGoesBack) { proposal.time } else { self.now.max(proposal.time) };
         if self.totals.created_at == Timestamp::default() {
@@ -87,6 +90,7 @@ impl State {
             Command::ReportDisk { node, disk } => self.report_disk(*node, *disk),
             Command::ReportSettings { node, settings } => self.report_settings(*node, settings),
             Command::RecordKeyReplacement => Ok(Applied::Done),
+            Command::RecordPanic { .. } => Err(Rejection::Panicked),
             Command::DrainNode { node, time_ms, rate } => self.drain_node(*node, *time_ms, *rate),
             Command::UndrainNode { node } => self.undrain_node(*node),
             Command::MoveNode { node, addresses, names } => self.move_node(*node, addresses, names),

@@ -72,6 +72,15 @@ pub enum Command {
     },
     /// Only adds an audit entry, since the cluster's keys are not in the state.
     RecordKeyReplacement,
+    /// Takes the place of a command on which `apply` has panicked, and is rejected with [`Rejection::Panicked`].
+    ///
+    /// [`Rejection::Panicked`]: super::Rejection::Panicked
+    RecordPanic {
+        /// See [`Command::kind`].
+        kind: String,
+        /// The node on which it has panicked.
+        node: NodeId,
+    },
     /// Starts moving all clients from a node to other nodes, or changes the parameters of a running drain. Rejected if
     /// no other node is available.
     DrainNode {
@@ -642,6 +651,7 @@ enum_layout!(Command {
     105 since 3: Profile(command),
     106 since 3: LiveKit(command),
     215 since 4: ConfirmTime { time },
+    216 since 7: RecordPanic { kind, node },
     240 since 4: Schedule(command),
     250 since 4: PlaceMeeting { meeting, nodes, expected, seen },
     270 since 4: Batch(commands),

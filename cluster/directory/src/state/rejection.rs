@@ -46,6 +46,9 @@ pub enum Rejection {
     /// The proposer has a newer epoch, or the proposal is so old that it may have been applied before.
     #[error("proposal has expired")]
     ProposalExpired,
+    /// `apply` has panicked on the command, which is a bug.
+    #[error("a bug in the server prevents this change")]
+    Panicked,
     /// The node was never a member, or was removed.
     #[error("no such node")]
     NodeNotFound,
@@ -169,6 +172,7 @@ enum_layout!(Rejection {
     10: SourceNotAllowed,
     11: TooLarge,
     12: ProposalExpired,
+    790 since 7: Panicked,
     13: NodeNotFound,
     14: NodeUp,
     15: LastNode,

@@ -94,6 +94,7 @@ impl Counters {
             ("plenary_media_excess_checks_total", stats.excess_checks),
             ("plenary_media_excess_packets_total", stats.excess_packets),
             ("plenary_media_excess_feedback_total", stats.excess_feedback),
+            ("plenary_media_srtp_refused_packets_total", stats.seals_refused),
             ("plenary_media_published_packets_total", stats.packets_received),
             ("plenary_media_published_payload_bytes_total", stats.payload_received),
             ("plenary_media_forwarded_packets_total", stats.packets_forwarded),

@@ -113,6 +113,7 @@ impl Command {
             | Self::RecordQuality { .. }
             | Self::SetBranding { .. }
             | Self::ConfirmTime { .. }
+            | Self::RecordPanic { .. }
             | Self::PlaceMeeting { .. }
             | Self::MuteTrack { .. }
             | Self::ReportHealth { .. } => keeps_access(NONE),

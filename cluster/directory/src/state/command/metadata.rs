@@ -166,6 +166,7 @@ impl Command {
             | Self::CloseSession { .. }
             | Self::SetClusterVersion { .. }
             | Self::SetTimeBack { .. }
+            | Self::RecordPanic { .. }
             | Self::UndoJoins { .. } => Properties::default().frees_space(),
             Self::AdmitNode { .. }
             | Self::PublishTracks { .. }

@@ -72,6 +72,7 @@ impl Command {
             | Self::UndoJoins { .. }
             | Self::SetTimeBack { .. }
             | Self::ConfirmTime { .. }
+            | Self::RecordPanic { .. }
             | Self::SetBranding { .. }
             | Self::ReportDisk { .. }
             | Self::ReportHealth { .. }
