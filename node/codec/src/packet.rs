@@ -57,6 +57,43 @@ impl Codec {
     }
 }
 
+/// How long a packet has taken to arrive, in whole steps. It is a cautious estimate: unlike [`Packet::capture`], it also
+/// counts a delay that may be a pause of the sender's clock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Lag(u8);
+
+impl Lag {
+    pub const NONE: Self = Self(0);
+    /// The largest value that fits into the six bits of a relayed packet.
+    pub const MAX: Self = Self(63);
+    /// Shorter delays are usual, and count as none.
+    pub const STEP: Duration = Duration::from_millis(200);
+
+    /// Rounds a delay down.
+    #[must_use]
+    pub fn of(delay: Duration) -> Self {
+        if delay < Self::STEP {
+            return Self::NONE;
+        }
+        Self::from_steps(u8::try_from(delay.as_millis() / Self::STEP.as_millis()).unwrap_or(u8::MAX))
+    }
+
+    #[must_use]
+    pub fn from_steps(steps: u8) -> Self {
+        Self(steps).min(Self::MAX)
+    }
+
+    #[must_use]
+    pub const fn steps(self) -> u8 {
+        self.0
+    }
+
+    #[must_use]
+    pub const fn duration(self) -> Duration {
+        Self::STEP.saturating_mul(self.0 as u32)
+    }
+}
+
 /// An RTP packet of a track, as received at its origin. Cloning is cheap, because the payload is shared.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Packet {
@@ -69,6 +106,8 @@ pub struct Packet {
     /// The capture time in microseconds since the epoch of the origin's worker. Relays forward it unchanged, and the
     /// first shard on another node maps it to its own clock.
     pub origin_capture: u64,
+    /// The delay on its way to this node. Taps use it to leave out what was captured before they began.
+    pub lag: Lag,
     /// The RTP marker bit: the last packet of a video frame, or the first one of a talk spurt.
     pub marker: bool,
     /// The codec of the payload.
@@ -88,6 +127,12 @@ pub struct Packet {
 }
 
 impl Packet {
+    /// The earliest time at which a packet that arrives `now` may have been captured.
+    #[must_use]
+    pub fn earliest_capture(&self, now: Instant) -> Instant {
+        now.checked_sub(self.lag.duration()).unwrap_or(now).min(self.capture)
+    }
+
     /// Rebuilds a packet from its redundant copy in this one. It was `distance` packets and `ticks` earlier.
     #[must_use]
     pub fn earlier(&self, distance: u64, ticks: u64, sound: &[u8]) -> Self {

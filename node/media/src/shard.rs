@@ -38,6 +38,7 @@ pub(crate) mod effects;
 mod forward;
 mod handover;
 mod keyframe;
+mod lag;
 mod layers;
 mod messages;
 mod meter;
@@ -239,7 +240,11 @@ impl Shard {
                 if is_live { self.speakers.insert(*id) } else { self.speakers.remove(*id) }
             }
             if is_live && !track.live {
-                track.layers_mut().for_each(|(_, layer)| layer.meter.expect_packets());
+                for (_, layer) in track.layers_mut() {
+                    layer.meter.expect_packets();
+                    // Some senders stop their clock while they are muted.
+                    layer.lag = lag::LagMeter::default();
+                }
                 track.freezes = FreezeDetector::default();
             }
             track.live = is_live;

@@ -52,6 +52,8 @@ impl TapTrack {
 /// - [`Packet::sequence`] increases by one with each packet, without a gap while the source is muted or absent. A
 ///   skipped number belongs to a lost packet, which may still arrive out of order within a second. A packet without
 ///   payload only fills its number.
+/// - Nothing was captured before the source was selected, however late it arrives, to within one
+///   [step](plenary_codec::packet::Lag::STEP).
 /// - Video begins with a keyframe, and so does each change of `track` or `layer`.
 /// - [`Packet::rtp_time`] is the same for all packets of a frame. Times of different tracks or layers can't be
 ///   compared.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_model::{Source, TrackId};
 
@@ -32,6 +32,7 @@ pub(crate) fn audio(sequence: u64, rtp_time: u64, capture: Instant) -> Packet {
         rtp_time,
         capture,
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: false,
         codec: Codec::Opus,
         keyframe: true,
@@ -52,6 +53,7 @@ pub(crate) fn video(sequence: u64, rtp_time: u64, capture: Instant, keyframe: bo
         rtp_time,
         capture,
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: true,
         codec: Codec::Vp8,
         keyframe,

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 
 /// The start of a test's virtual clock.
@@ -25,6 +25,7 @@ pub(crate) fn packet(sequence: u64) -> Packet {
         rtp_time: sequence * 3_000,
         capture: start(),
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: true,
         codec: Codec::Vp8,
         keyframe,

@@ -18,7 +18,7 @@ use anyhow::{Context as _, Result, ensure};
 use clap::Parser;
 use opus_pure::OggOpusReader;
 use plenary_codec::opus;
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_speech::{Conversation, Hub, Job, Recognized, Recognizer};
 use rustix::time::{ClockId, clock_gettime};
@@ -219,6 +219,7 @@ fn packets(recording: &Path) -> Result<Vec<Packet>> {
             rtp_time,
             capture: start + Duration::from_millis(rtp_time / 48),
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::time::{Duration, Instant};
 
 use plenary_codec::opus;
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 
 use crate::audio::{self, RATE};
@@ -45,6 +45,7 @@ impl RecordedPhrases {
             rtp_time,
             capture,
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

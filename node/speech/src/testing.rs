@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 use opus_pure::{Application, OpusEncoder};
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 
 /// The frequency of the tone that [`Speaker::say_aloud`] produces, in Hz.
@@ -59,6 +59,7 @@ impl Speaker {
             rtp_time: self.sequence * FRAME as u64,
             capture: start() + Duration::from_millis(20) * (self.sent - 1),
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

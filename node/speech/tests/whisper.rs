@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use opus_pure::{Application, OggOpusReader, OpusDecoder, OpusEncoder};
 use plenary_codec::opus;
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_speech::{Context, Conversation, Line, Phrases, Recognized, Recognizer};
 
@@ -36,6 +36,7 @@ fn packets(payloads: Vec<Vec<u8>>) -> Vec<Packet> {
             rtp_time,
             capture: start + Duration::from_millis(rtp_time / 48),
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

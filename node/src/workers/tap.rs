@@ -132,7 +132,7 @@ mod tests {
     use std::net::{Ipv4Addr, SocketAddr};
 
     use bytes::Bytes;
-    use plenary_codec::packet::{Codec, Packet};
+    use plenary_codec::packet::{Codec, Lag, Packet};
     use plenary_codec::temporal::Temporal;
     use plenary_directory::model::{NodeId, PublishedTrack, SessionId};
     use plenary_media::io::{MemberView, Peer, RoomView};
@@ -166,6 +166,7 @@ mod tests {
             rtp_time: sequence * 960,
             capture: Instant::now().into_std(),
             origin_capture: sequence * 20_000,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use anyhow::{Context, ensure};
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_media::forwarder::timeline::{SlotKind, SlotTimeline};
 use plenary_media::forwarder::{Forwarded, Forwarder};
@@ -50,6 +50,7 @@ fn packet(capture: Instant, media_packet: MediaPacket) -> Packet {
         rtp_time: media_packet.timestamp,
         capture,
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: media_packet.marker,
         codec: if media_packet.video { Codec::Vp8 } else { Codec::Opus },
         keyframe: media_packet.keyframe,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::picture;
 use plenary_directory::model::{ParticipantId, Source};
 use plenary_recorder::Depacketizer;
@@ -33,6 +33,7 @@ pub fn recording(data: &[u8]) {
             rtp_time: u64::from(frame) * 9_000,
             capture: *START + Duration::from_millis(100) * frame,
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: kind & MARKER != 0,
             codec,
             keyframe: picture::starts_keyframe(codec, payload),

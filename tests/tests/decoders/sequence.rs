@@ -6,7 +6,7 @@ use std::mem;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use plenary_codec::packet::Packet;
+use plenary_codec::packet::{Lag, Packet};
 use plenary_codec::picture;
 use plenary_codec::temporal::{self, Temporal};
 use plenary_directory::model::{SessionId, Source, TrackId};
@@ -132,6 +132,7 @@ impl Schedule<'_> {
                     rtp_time: rtp_base + u64::from(number * codec.clock_rate() / FRAME_RATE),
                     capture: self.begin + captured,
                     origin_capture: 0,
+                    lag: Lag::NONE,
                     marker: at == last,
                     codec,
                     keyframe: picture::starts_keyframe(codec, &payload),

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Result;
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::picture;
 use plenary_codec::temporal::Temporal;
 use plenary_directory::model::Source;
@@ -192,6 +192,7 @@ impl<'a> Publisher<'a> {
             rtp_time,
             capture: self.begin,
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec,
             keyframe: true,

@@ -154,7 +154,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::packet::Codec;
+    use crate::packet::{Codec, Lag};
     use crate::temporal::Temporal;
 
     fn packet(sequence: u64, rtp_time: u64, marker: bool, payload: &[u8]) -> Packet {
@@ -164,6 +164,7 @@ mod tests {
             #[expect(clippy::disallowed_methods, reason = "an Instant can't be made otherwise; the chain ignores it")]
             capture: std::time::Instant::now(),
             origin_capture: 0,
+            lag: Lag::NONE,
             marker,
             codec: Codec::Av1,
             keyframe: false,

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! every frame   | version·16 + kind : u8 | …
-//! media (25 B)  | … | flags u8 | level or temporal layer u8 | handle u32 | sequence u48 | rtp time u48 | capture u48 | payload …
+//! media (25 B)  | … | flags u8 | level or temporal layer u8 | handle u32 | sequence u48 | rtp time u48 | lag u6, capture u42 | payload …
 //! pull, release | … | room u128 | session u128 | layer and source : u8 | handle u32 |
 //! keyframe      | … | room u128 | session u128 | layer and source : u8 |
 //! nack          | … | room u128 | session u128 | layer and source : u8 | handle u32 | sequences u48 … |
@@ -12,7 +12,8 @@
 //! message       | … | room u128 | lane u8 | contents, as `crate::message` has them … |
 //! ```
 //!
-//! A pull that continues has a kind of its own. All numbers are big-endian. 48 bits are nine years of microseconds. An
+//! A pull that continues has a kind of its own. All numbers are big-endian. The capture time counts microseconds, and
+//! wraps after 50 days. Plenary 0.6 reads the lag as a part of it, so a change of the lag looks like a new epoch there. An
 //! RTP header with the extensions that browsers send has about 20 bytes, so a relayed packet is hardly larger than the
 //! published one.
 //!
@@ -20,7 +21,7 @@
 
 use std::time::Instant;
 
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::size::Size;
 use plenary_codec::temporal::{self, SwitchUp, Temporal};
 use plenary_model::{NodeId, RoomId, SessionId, Source, TrackId};
@@ -74,6 +75,8 @@ const DOWN_SWITCH: u8 = 0x10;
 const ONLY_TAPPED: u8 = 0x80;
 
 const U48: u64 = (1 << 48) - 1;
+const CAPTURE_BITS: u8 = 42;
+const CAPTURE: u64 = (1 << CAPTURE_BITS) - 1;
 
 /// Why bytes are not a valid frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -187,7 +190,7 @@ fn put_media(out: &mut Vec<u8>, handle: u32, packet: &Packet) {
     out.extend_from_slice(&handle.to_be_bytes());
     put_u48(out, packet.sequence);
     put_u48(out, packet.rtp_time);
-    put_u48(out, packet.origin_capture);
+    put_u48(out, u64::from(packet.lag.steps()) << CAPTURE_BITS | packet.origin_capture & CAPTURE);
     out.extend_from_slice(&packet.payload);
 }
 
@@ -313,10 +316,12 @@ fn media(reader: &mut Reader<'_>, received_at: Instant) -> Result<Frame, FrameEr
     let codec = read_codec(flags >> CODEC_SHIFT)?;
     let level = reader.u8()?;
     let handle = reader.u32()?;
+    let (sequence, rtp_time, times) = (reader.u48()?, reader.u48()?, reader.u48()?);
     let packet = Packet {
-        sequence: reader.u48()?,
-        rtp_time: reader.u48()?,
-        origin_capture: reader.u48()?,
+        sequence,
+        rtp_time,
+        origin_capture: times & CAPTURE,
+        lag: u8::try_from(times >> CAPTURE_BITS).map_or(Lag::MAX, Lag::from_steps),
         capture: received_at,
         marker: flags & MARKER != 0,
         codec,

@@ -80,7 +80,7 @@ impl Session {
         };
         self.liveness.handle_packet(now);
         if let Some(packet) = self.receiver.handle_packet(now, &header, index, payload) {
-            match self.ingress.handle_packet(now, &packet, outputs) {
+            match self.ingress.handle_packet(now, &packet, self.egress.round_trip(), outputs) {
                 Some(0) => {}
                 Some(restored) => self.receiver.handle_restored(&packet, restored),
                 None => tracing::trace!(session = %self.id, ssrc = header.ssrc, "a packet of no published track"),

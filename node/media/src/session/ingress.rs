@@ -5,11 +5,11 @@ mod red_decoder;
 pub(crate) mod spatial;
 
 use std::collections::BTreeMap;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use plenary_codec::av1::dependency::{Descriptor, Structure};
 use plenary_codec::av1::{Chain, Links};
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::picture;
 use plenary_codec::red::{self, RedPayload};
 use plenary_codec::size::Size;
@@ -261,6 +261,7 @@ impl Ingress {
         &mut self,
         now: Instant,
         rtp: &Received,
+        round_trip: Duration,
         outputs: &mut Vec<SessionOutput>,
     ) -> Option<usize> {
         let codec = rtp.format.codec;
@@ -281,6 +282,8 @@ impl Ingress {
             rtp_time,
             capture,
             origin_capture: u64::try_from(origin_capture).unwrap_or(0),
+            // The shard measures how the delay changes. One that has always been there shows only in the round trip.
+            lag: Lag::of(round_trip),
             marker: rtp.marker,
             codec,
             keyframe: false,

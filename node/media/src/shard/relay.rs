@@ -184,7 +184,10 @@ impl Shard {
         let nack_at = layer.gaps.poll_timeout();
         let changes_sources = match from {
             Peer::Worker(_) => false,
-            Peer::Node(node) => track.uplinks.handle_packet(context.now, node),
+            Peer::Node(node) => {
+                packet.lag = packet.lag.max(layer.lag.handle_packet(context.now, packet.origin_capture));
+                track.uplinks.handle_packet(context.now, node)
+            }
         };
         if changes_sources {
             self.choose_sources(context, id.track);

@@ -29,11 +29,11 @@ impl Shard {
     /// Replaces the tracks that a tap receives.
     pub(crate) fn select_tapped(&mut self, now: Instant, tap: TapId, tracks: &[TapTrack]) {
         let streams = self.taps.entry(tap).or_default();
-        streams.values_mut().for_each(|stream| stream.selected = None);
-        for track in tracks {
-            let stream = streams.entry((track.participant, track.source)).or_insert_with(|| TapStream::new(now));
-            stream.selected = Some(*track);
+        let wanted: BTreeMap<_, _> = tracks.iter().map(|track| ((track.participant, track.source), *track)).collect();
+        for key in wanted.keys() {
+            streams.entry(*key).or_insert_with(|| TapStream::new(now));
         }
+        streams.iter_mut().for_each(|(key, stream)| stream.select(now, wanted.get(key).copied()));
         self.taps_changed = true;
     }
 

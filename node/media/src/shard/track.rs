@@ -7,6 +7,7 @@ use plenary_model::{NodeId, ParticipantId, Source};
 
 use super::audio_copies::AudioCopies;
 use super::keyframe::KeyframeArbiter;
+use super::lag::LagMeter;
 use super::meter::LayerMeter;
 use super::quality::FreezeDetector;
 use crate::io::Peer;
@@ -91,6 +92,8 @@ pub(super) struct Layer {
     pub(super) highest: u64,
     /// Measures the layer if its publisher is local.
     pub(super) meter: LayerMeter,
+    /// Measures the path from the local publisher, or from the origin's node.
+    pub(super) lag: LagMeter,
     /// The bitrate limit sent to the local publisher, in bit/s; 0 means no limit.
     pub(super) limit: u32,
     /// The number of consecutive measurements in which the publisher exceeded `limit`.

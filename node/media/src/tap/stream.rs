@@ -8,7 +8,7 @@
 
 use std::time::{Duration, Instant};
 
-use plenary_codec::packet::Packet;
+use plenary_codec::packet::{Lag, Packet};
 use plenary_model::TrackId;
 
 use super::TapTrack;
@@ -31,6 +31,8 @@ const MAX_LATENESS: Duration = Duration::from_secs(1);
 pub(crate) struct TapStream {
     /// `None` while the source is not selected.
     pub(crate) selected: Option<TapTrack>,
+    /// Since when the source has been selected.
+    selected_at: Instant,
     current: Option<Segment>,
     /// The segment before. Its missing packets already have their numbers, and may arrive after the switch.
     previous: Option<Segment>,
@@ -76,7 +78,16 @@ pub(crate) enum TapOutcome {
 
 impl TapStream {
     pub(crate) const fn new(now: Instant) -> Self {
-        Self { selected: None, current: None, previous: None, pending: None, next_sequence: 0, live: (true, now) }
+        let (selected_at, live) = (now, (true, now));
+        Self { selected: None, selected_at, current: None, previous: None, pending: None, next_sequence: 0, live }
+    }
+
+    /// Selects the source, changes its limits, or deselects it.
+    pub(crate) const fn select(&mut self, now: Instant, track: Option<TapTrack>) {
+        if self.selected.is_none() {
+            self.selected_at = now;
+        }
+        self.selected = track;
     }
 
     /// Sets whether the source is published and not muted.
@@ -145,7 +156,11 @@ impl TapStream {
         if packet.payload.is_empty() {
             return TapOutcome::Dropped;
         }
-        if !packet.keyframe {
+        // A tap selects a source when its owner has consented, so it must not get what was captured before. A frame that
+        // is requested with the selection can already be in the encoder, and is kept.
+        let is_earlier =
+            now < self.selected_at + packet.lag.duration() || packet.capture + Lag::STEP < self.selected_at;
+        if !packet.keyframe || is_earlier {
             return TapOutcome::NeedsKeyframe;
         }
         let sequence = self.close();

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use plenary_codec::packet::Packet;
+use plenary_codec::packet::{Lag, Packet};
 use plenary_media::io::Command;
 use plenary_media::tap::{TapId, TapPacket, TapTrack};
 use plenary_model::{MediaKind, Source};
 
-use crate::common::{Quality, Tag, World, ms, secs};
+use crate::common::{Link, Quality, Tag, World, ms, secs};
 
 const TAP: TapId = TapId::new(1);
 
@@ -183,4 +183,53 @@ fn restricted_tracks_reach_neither_taps_nor_unbound_slots() {
     assert!(before.iter().all(|count| *count > 0), "{before:?}");
     world.run(secs(2));
     assert_eq!(counts(&mut world), before);
+}
+
+/// Where the media of a publisher is held up.
+#[derive(Debug, Clone, Copy)]
+enum Delay {
+    Uplink,
+    Relay,
+}
+
+/// Selects a publisher some time after their media has begun to take three seconds, as a recorder does at their consent.
+fn assert_nothing_from_before_the_selection(delay: Delay, worker: usize, after: Duration) {
+    let mut world = World::new(79, &[2, 1]);
+    world.join(1, 0);
+    if matches!(delay, Delay::Relay) {
+        // A subscriber keeps the tracks flowing to the tap's node.
+        world.join(2, worker);
+    }
+    world.run(secs(12));
+    let set = |world: &mut World, time| match delay {
+        Delay::Uplink => world.set_uplink(1, Link::lossy(time, 0)),
+        Delay::Relay => world.links.delay = time,
+    };
+    set(&mut world, secs(3));
+    world.run(after.saturating_sub(Lag::STEP));
+    let earlier = world.client(1).packets_sent;
+    world.run(Lag::STEP);
+    tap(&mut world, worker, 1);
+    world.run(secs(4));
+    let case = format!("{delay:?}, worker {worker}, after {after:?}");
+    let first = tapped(&world, Source::Microphone).first().map(|(_, packet)| number(&packet.packet));
+    // The client sends about a hundred packets a second.
+    assert!(first.is_some_and(|first| first < earlier + 100), "{case}: speech begins at {first:?}, not {earlier}");
+    set(&mut world, ms(10));
+    world.run(secs(8));
+    assert!(tapped(&world, Source::Camera).first().is_some_and(|(_, packet)| packet.packet.keyframe), "{case}");
+    let oldest = world.tapped.iter().map(|(_, packet)| number(&packet.packet)).min();
+    assert!(oldest >= Some(earlier), "{case}: packet {oldest:?} is from before {earlier}");
+}
+
+#[test]
+fn media_that_arrives_late_is_left_out_if_it_was_captured_before_the_selection() {
+    // During the stall with which the delay begins, after it, and when the capture times have followed it.
+    for after in [secs(2), secs(4), secs(15)] {
+        // The publisher's worker, another worker, and another node.
+        for worker in [0, 1, 2] {
+            assert_nothing_from_before_the_selection(Delay::Uplink, worker, after);
+        }
+        assert_nothing_from_before_the_selection(Delay::Relay, 2, after);
+    }
 }

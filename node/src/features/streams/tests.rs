@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
 
-use plenary_codec::packet::{self, Packet};
+use plenary_codec::packet::{self, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_directory::model::{ParticipantId, SessionId, Source, TrackId};
 use plenary_directory::state::StreamId;
@@ -83,6 +83,7 @@ fn packets(start: Instant, source: Source, frames: &[Vec<u8>]) -> Vec<Packet> {
         rtp_time: sequence * u64::from(codec.clock_rate()) / rate,
         capture: start.into_std() + Duration::from_micros(sequence * 1_000_000 / rate),
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: true,
         codec,
         keyframe: is_audio || sequence == 0,

@@ -141,7 +141,7 @@ impl Outlet {
 mod tests {
     use std::time::Instant;
 
-    use plenary_codec::packet::{Codec, Packet};
+    use plenary_codec::packet::{Codec, Lag, Packet};
     use plenary_codec::temporal::Temporal;
     use plenary_directory::model::{ParticipantId, SessionId, Source, TrackId};
     use uuid::Uuid;
@@ -158,6 +158,7 @@ mod tests {
             rtp_time: 0,
             capture: now,
             origin_capture: 0,
+            lag: Lag::NONE,
             marker: false,
             codec: Codec::Opus,
             keyframe: true,

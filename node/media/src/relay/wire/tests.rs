@@ -23,6 +23,7 @@ fn packet(capture: Instant) -> Packet {
         rtp_time: 0x00ab_cdef_0123,
         capture,
         origin_capture: 77_000_000,
+        lag: Lag::NONE,
         marker: true,
         codec: Codec::Vp8,
         keyframe: true,
@@ -157,4 +158,13 @@ proptest! {
             prop_assert_eq!(decode(&again, Instant::now()).is_ok(), true);
         }
     }
+}
+
+#[test]
+fn a_packet_keeps_its_lag_when_its_capture_time_wraps() {
+    let (now, mut bytes) = (Instant::now(), Vec::new());
+    let late =
+        |origin_capture| Frame::Media { handle: 1, packet: Packet { lag: Lag::MAX, origin_capture, ..packet(now) } };
+    encode(&late((5 << 42) + 7), &mut bytes);
+    assert_eq!(decode(&bytes, now), Ok(late(7)));
 }

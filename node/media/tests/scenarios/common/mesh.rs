@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant, SystemTime};
 
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_media::io::{Command, Input, MemberView, Output, Peer, RoomView, Settings};
 use plenary_media::layer::LayerId;
@@ -408,6 +408,7 @@ fn packet(source: Source, sequence: u64, keyframe: bool, now: Instant) -> Packet
         rtp_time: sequence * 1_920,
         capture: now,
         origin_capture: sequence * 40_000,
+        lag: Lag::NONE,
         marker: false,
         codec: if is_audio { Codec::Opus } else { Codec::Vp8 },
         keyframe: keyframe || is_audio,

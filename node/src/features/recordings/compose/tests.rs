@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use ogg::PacketReader;
 use plenary_api::ports::storage::Storage;
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_directory::model::{Cut, RecordedPart, Source, StorageQuota};
 use plenary_directory::state::{JobCommand, RecordingPatch};
@@ -95,6 +95,7 @@ fn writers(parts: &[Range<u64>], all: &[Sent]) -> Vec<(Range<u64>, PartWriter)> 
                 rtp_time: frame * clock_rate / rate,
                 capture: start + Duration::from_micros(frame * 1_000_000 / rate),
                 origin_capture: 0,
+                lag: Lag::NONE,
                 marker: true,
                 codec: if is_audio { Codec::Opus } else { Codec::Vp8 },
                 keyframe: is_audio || place == 0,
