@@ -165,6 +165,7 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   await guest.getByTestId('play').click();
   await eventually('a guest can play it', guest, () => document.querySelector('[data-testid=player]').dataset.playing === 'true');
   assert.equal(await guest.getByTestId('retention').count(), 0, 'only hosts decide how long it is kept');
+  assert.equal(await guest.getByTestId('erase-me').count(), guest === bob ? 1 : 0, 'only who is in it can remove themselves');
 
   await player.getByTestId('retention').locator('summary').click();
   await player.getByTestId('delete-recording').click();

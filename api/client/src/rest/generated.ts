@@ -1736,6 +1736,8 @@ export interface MeetingQuestions {
 }
 
 export interface MeetingRecordings {
+  /** In the list: the caller's participant id if they are in one of the meeting's recordings, even one that they can't see. They can erase themselves with it. */
+  recorded_as?: string;
   recordings: StoredRecording[];
 }
 
@@ -2731,6 +2733,8 @@ export interface RecordingDetails {
   page_url: string;
   /** An error, such as a full disk. Only for hosts, co-hosts and administrators. */
   problem: string | null;
+  /** The caller's participant id if they are in this recording. They can erase themselves with it. */
+  recorded_as?: string;
   /** The recorded breakout room; `null` for the main room. */
   room_id: string | null;
   room_name: string | null;
@@ -3282,6 +3286,8 @@ export interface Summary {
   edited: boolean;
   /** Always `true`: a language model has written it, so it can be wrong. Show that with it. */
   machine_made: boolean;
+  /** Present, and `true`, if a cut or the deletion of a line has withdrawn it. Read it again before you release it. */
+  needs_release?: boolean;
   /** In the order of time. */
   points: SummaryPoint[];
   /** Everyone who may play the recording gets it. */

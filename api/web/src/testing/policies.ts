@@ -13,7 +13,7 @@ export const OPEN: Policy = {
     guests_allowed: true,
     private_chat: 'everyone',
     chat_history: 'visible',
-    recording_access: 'tracks',
+    recording_access: 'download',
     recording_enabled: true,
   },
   locked: [],

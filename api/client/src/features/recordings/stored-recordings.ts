@@ -46,6 +46,17 @@ export class StoredRecordings {
     return (await this.api.inMeeting(this.meeting, 'GET', withQuery('recordings', { compose }))).recordings;
   }
 
+  /** The caller's participant id if they are in one of the recordings, even one that they can't see. */
+  async recordedAs(): Promise<string | undefined> {
+    const path = withQuery('recordings', { compose: false });
+    return (await this.api.inMeeting(this.meeting, 'GET', path)).recorded_as;
+  }
+
+  /** Erases a participant from all recordings and captions of the meeting. People can erase themselves. */
+  async erase(participant: string): Promise<void> {
+    await this.api.inMeeting(this.meeting, 'DELETE', `participants/${participant}/recordings`);
+  }
+
   async read(recording: string, { compose }: RecordingReadOptions = {}): Promise<RecordingDetails> {
     const details = await this.api.inMeeting(this.meeting, 'GET', withQuery(`recordings/${recording}`, { compose }));
     // Keep the renewed token: guests have no other credential, and may watch for longer than a token lasts.
@@ -155,7 +166,7 @@ export class StoredRecordings {
 
   /**
    * Lets more people play a recording, until `expiresAt` or with `null` until the share is withdrawn. The link stays the
-   * same as long as the audience does. Without `access`, the audience keeps what it has, or gets what the attendees have.
+   * same as long as the audience does. Without `access`, the audience keeps what it has, or can only play.
    */
   async share(
     recording: string,

@@ -30,8 +30,9 @@ export function moreEntries(call: Call): MoreEntries {
   const open = (dialog: DialogName) => () => (call.openDialog = dialog);
   const isPrivate = call.encryption.isOn || call.webinar.isBackstage;
   const canRecord = permissions.mayRecord && !isPrivate;
-  // Hosts get the recording entry if they can record; other participants get it once a recording exists.
-  const hasRecording = (canModerate(roster.self) && canRecord) || recordings.wasRecorded;
+  // Hosts get the recording entry if they can record; others once they may be in a recording, also after a reload.
+  const hasRecording =
+    (canModerate(roster.self) && canRecord) || recordings.wasRecorded || recordings.consent !== undefined;
   const canStream = permissions.mayStream && !isPrivate;
   const hasWhiteboards = permissions.denial('draw') === undefined || whiteboards.list.some(({ slides }) => !slides);
   const hasSlides = mayAddSlides(permissions) || whiteboards.list.some(({ slides }) => slides);

@@ -82,7 +82,7 @@
     <button class="button plain small" data-testid="save-title">{words.saveName}</button>
   </form>
   <h2 tabindex="-1" bind:this={heading}>{words.cuts}</h2>
-  <p class="field-hint">{recording.hold ? words.held : words.hint}</p>
+  <p class="field-hint">{recording.hold ? words.held : `${words.hint} ${words.recap}`}</p>
   {#if !recording.hold}
     <div class="control-row">
       {@render button(words.cutBefore, 'cut-before', () => cut(0, position))}
@@ -122,7 +122,10 @@
       onchange={(on) => requests.run(open.setUncut(on))}
     />
   {/if}
-  <p class="field-hint" role="status" data-testid="edit-saved">{isSaved ? sharesText.saved : ''}</p>
+  <p class="field-hint" role="status" data-testid="edit-saved">
+    {isSaved ? sharesText.saved : ''}
+    {isSaved && open.summary?.summary?.needs_release ? recordingsText.summary.needsRelease : ''}
+  </p>
   {#if requests.error !== ''}<p class="error-text" role="alert">{requests.error}</p>{/if}
 </section>
 

@@ -95,7 +95,10 @@
     {:else if isHost && !permissions.mayRecord}
       <p class="quiet">{words.notAllowed}</p>
     {:else if isHost}
-      <p class="quiet">{words.startHint} {notice}</p>
+      <p class="quiet" data-testid="start-hint">
+        {recordings.consent === 'declined' ? words.startWithoutYou : words.startHint}
+        {notice}
+      </p>
       <!-- svelte-ignore a11y_autofocus -->
       <div class="buttons control-row">
         <button
@@ -136,7 +139,7 @@
         </label>
         <p class="quiet">{notice}</p>
       </fieldset>
-      {#if recordings.wasRecorded}
+      {#if recordings.wasRecorded || recordings.consent}
         {#if isErased}
           <p role="status">{words.erased}</p>
         {:else}

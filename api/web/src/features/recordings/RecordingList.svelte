@@ -13,6 +13,7 @@
   import { recordingsText as words, sharesText } from './en-portal';
   import { nameOf } from './name';
   import { timecode } from './player/timecode';
+  import RemoveMe from './RemoveMe.svelte';
   import SearchResults from './SearchResults.svelte';
   import ShareButton from './ShareButton.svelte';
   import Thumbnail from './Thumbnail.svelte';
@@ -87,6 +88,7 @@
     </li>
   {/each}
 </ul>
+{#if list}<RemoveMe {api} {meeting} onremove={() => void look().catch(() => undefined)} />{/if}
 
 <style>
   li {

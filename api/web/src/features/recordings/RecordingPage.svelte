@@ -22,6 +22,7 @@
   import { linesAt } from './player/lines-at';
   import Player from './player/Player.svelte';
   import { linkToMoment, savePosition, shareFragment } from './player/resume';
+  import RemoveMe from './RemoveMe.svelte';
   import Retention from './Retention.svelte';
   import ShareButton from './ShareButton.svelte';
   import Summary from './Summary.svelte';
@@ -206,6 +207,7 @@
       </div>
     {/if}
   {/if}
+  {#if recording}<RemoveMe {api} {meeting} {recording} onremove={lookAgain} />{/if}
 </div>
 
 <style>

@@ -51,13 +51,7 @@
         <AttendeeAccess {recordings} id={recording.id} {access} onchange={(now) => (changedAccess = now)} />
         {#if exceeds(share, access)}<p role="status" data-testid="share-exceeds">{words.exceeds}</p>{/if}
         {#if recording.can_share}
-          <ShareForm
-            {recordings}
-            id={recording.id}
-            {share}
-            suggested={access === 'hosts' ? 'play' : access}
-            onchange={(now) => (changed = now)}
-          />
+          <ShareForm {recordings} id={recording.id} {share} onchange={(now) => (changed = now)} />
         {:else}
           <p class="quiet">{words.tooOld}</p>
         {/if}

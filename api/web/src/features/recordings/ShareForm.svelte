@@ -17,12 +17,10 @@
     recordings: StoredRecordings;
     id: string;
     share: RecordingShare | null;
-    /** The access that a new share starts with. */
-    suggested: ShareAccess;
     onchange: (share: RecordingShare | null) => void;
   }
 
-  let { recordings, id, share, suggested, onchange }: Props = $props();
+  let { recordings, id, share, onchange }: Props = $props();
 
   const AUDIENCES: ShareAudience[] = ['invitees', 'organisation', 'anyone'];
   const DAYS = [1, 7, 30, 90, 365];
@@ -41,10 +39,8 @@
   let audience = $derived(share?.audience ?? 'invitees');
   /** A number of days from now, the current expiry, `ON_DATE`, or `null` for never. */
   let expiry = $derived<number | string | null>(share === null ? 30 : share.expires_at);
-  const current = $derived(share === null ? suggested : ((share.access ?? 'tracks') as ShareAccess));
-  /** Kept apart from `current`, so that a new suggestion never replaces the host's choice. */
-  let chosen = $state<ShareAccess | undefined>();
-  const access = $derived(chosen ?? current);
+  const current = $derived(share === null ? 'play' : ((share.access ?? 'tracks') as ShareAccess));
+  let access = $derived(current);
   let lastDay = $state('');
   let wasStopped = $state(false);
   let form: HTMLFormElement | undefined = $state();
@@ -64,7 +60,6 @@
   /** Also moves the focus, because the pressed button disappears. */
   async function show(now: RecordingShare | null): Promise<void> {
     wasStopped = now === null;
-    chosen = undefined;
     onchange(now);
     await tick();
     form?.querySelector('button')?.focus();
@@ -93,12 +88,7 @@
       {/each}
     </fieldset>
     <div class="terms">
-      <AccessField
-        label={words.audienceAccess}
-        levels={SHARE_LEVELS}
-        testid="share-access"
-        bind:value={() => access, (level) => (chosen = level)}
-      />
+      <AccessField label={words.audienceAccess} levels={SHARE_LEVELS} testid="share-access" bind:value={access} />
       <label class="field">
         <span>{words.expiry}</span>
         <select data-testid="share-expiry" bind:value={expiry}>

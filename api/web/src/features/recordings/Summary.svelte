@@ -101,6 +101,7 @@
   {#if isHost}
     <p class="break-anywhere" role="status" data-testid="summary-status">
       {#if summary}<strong>{summary.released ? words.released : words.hostsOnly}</strong>{/if}
+      {#if summary?.needs_release}{words.needsRelease}{/if}
       {#if progress}{withDetails(words.making, progress.problem ?? '')}{/if}
     </p>
     <div class="control-row">

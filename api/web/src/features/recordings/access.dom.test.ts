@@ -70,10 +70,15 @@ it('gives a link its own access, and says when that gives attendees more', async
   await shows('share-exceeds', 'also shared');
 });
 
+it('offers a new link that only plays, whatever the attendees get', async () => {
+  await openDialog({});
+  expect([await valueOf('attendee-access'), await valueOf('share-access')]).toEqual(['tracks', 'play']);
+});
+
 it("keeps the access chosen for a new link when the attendees' access changes", async () => {
   await openDialog({ attendee_access: 'download' });
-  await fill({ 'share-access': 'play', 'attendee-access': 'tracks' });
+  await fill({ 'share-access': 'download', 'attendee-access': 'tracks' });
   await server.received(`PUT ${PATH}/access`);
   await shows('attendee-access-saved', 'Saved');
-  expect(await valueOf('share-access')).toBe('play');
+  expect(await valueOf('share-access')).toBe('download');
 });

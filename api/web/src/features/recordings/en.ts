@@ -70,6 +70,9 @@ export const recordingText = translated('recording', {
     notAllowed: "Your organisation doesn't let you record.",
     startHint:
       'Everyone is asked for consent, and only people who agree are recorded. By starting the recording, you agree to be recorded.',
+    /** Instead, for a host who has declined. */
+    startWithoutYou:
+      "Only people who agree are recorded. You have declined, so the recording won't have you or your slides. To change that, choose “Record me” below.",
     pause: 'Pause',
     resume: 'Resume',
     stop: 'Stop recording',

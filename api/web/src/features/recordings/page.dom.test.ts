@@ -353,3 +353,28 @@ it('drops the summary that a cut has withdrawn', async () => {
   await isGone('summary-point');
   await shows('create-summary', 'Create summary');
 });
+
+it.each([
+  ['its page', () => openPage({ access: 'play', recorded_as: 'p1' })],
+  [
+    'the list, if it is withheld',
+    () => {
+      server.respond(`GET ${LIST}`, { recordings: [], recorded_as: 'p1' });
+      render(RecordingList, { api: signedIn().api, meeting: 'm1', hasEnded: true, load });
+      return screen.findByTestId('erase-me');
+    },
+  ],
+])('lets someone who is in a recording remove themselves on %s', async (_, open) => {
+  await open();
+  await click('erase-me');
+  await click('erase-me-now');
+  await server.received('DELETE /api/meeting/m1/participants/p1/recordings');
+  await shows('erased-me', 'You will be removed');
+  expect(textsOf('erase-me')).toEqual([]);
+});
+
+it('offers no removal to those who are not in the recording, and tells a host that a summary needs a new release', async () => {
+  await openPage({ can_change: true }, [], { summary: { ...SUMMARY, needs_release: true } });
+  await shows('summary-status', 'release it again');
+  expect(textsOf('erase-me')).toEqual([]);
+});

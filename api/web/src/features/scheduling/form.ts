@@ -69,14 +69,14 @@ export interface Form {
 const MINUTE_MS = 60_000;
 const HALF_HOUR_MS = 30 * MINUTE_MS;
 
-/** What applies without a policy. Responses leave out the last three while a meeting has these values. */
+/** What applies without a policy. Responses leave out the chat's settings while a meeting has these values. */
 const OPEN: MeetingDefaults = {
   guests_allowed: true,
   waiting_room_enabled: true,
   recording_enabled: true,
   private_chat: 'everyone',
   chat_history: 'visible',
-  recording_access: 'tracks',
+  recording_access: 'download',
 };
 
 /** A meeting at the next full or half hour. If guests can join it, they have to ask. */
@@ -161,7 +161,7 @@ export function formOf(meeting: PlannedMeeting, people: Invitee[], readersZone: 
     recording: recordingOf(meeting),
     privateChat: meeting.private_chat ?? OPEN.private_chat,
     chatHistory: meeting.chat_history ?? OPEN.chat_history,
-    recordingAccess: meeting.recording_access ?? OPEN.recording_access,
+    recordingAccess: meeting.recording_access ?? 'tracks',
     metadata: { ...meeting.meeting_meta_data },
     features: Object.fromEntries(FEATURES.map((name) => [name, meeting.features[name] !== false])) as Form['features'],
   };

@@ -3,6 +3,7 @@
   import type { AnalyticsReport, Api, HeldOccurrence, StoredRecording } from '@plenary/client';
 
   import { type Contents, secondsOf } from '../../features/attendance/selection';
+  import RemoveMe from '../../features/recordings/RemoveMe.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import Stats from '../../portal/Stats.svelte';
@@ -46,6 +47,7 @@
 {#if recordings.length > 0}
   <RecordingsCard {api} {meeting} {recordings} />
 {/if}
+<RemoveMe {api} {meeting} />
 {#if analytics !== undefined}
   <Charts {analytics} />
 {:else if contents.isRestricted}

@@ -5,6 +5,7 @@
   import { unlessRefused } from '../../features/attendance/selection';
   import type { Entry } from '../../features/meetings/entry.svelte';
   import { returningText } from '../../features/participants/en';
+  import RemoveMe from '../../features/recordings/RemoveMe.svelte';
   import Card from '../../portal/Card.svelte';
   import Empty from '../../portal/Empty.svelte';
   import Loaded from '../../portal/Loaded.svelte';
@@ -57,3 +58,4 @@
     </Card>
   {/snippet}
 </Loaded>
+{#if kind === 'guest'}<RemoveMe {api} {meeting} />{/if}

@@ -1066,6 +1066,8 @@ export const call: CallTexts = {
       endsWithMeeting: 'Die Aufzeichnung endet mit dem Meeting.',
       startHint:
         'Alle werden um Zustimmung gebeten. Aufgezeichnet wird nur, wer zustimmt. Mit dem Start der Aufzeichnung stimmen Sie selbst zu.',
+      startWithoutYou:
+        'Aufgezeichnet wird nur, wer zustimmt. Sie haben abgelehnt, daher enthält die Aufzeichnung weder Sie noch Ihre Folien. Um das zu ändern, wählen Sie unten „Mich aufzeichnen“.',
       pause: 'Pausieren',
       resume: 'Fortsetzen',
       stop: 'Aufzeichnung beenden',
@@ -3321,6 +3323,8 @@ export const portal: PortalTexts = {
       saveName: 'Titel speichern',
       cuts: 'Schnitte',
       hint: 'Gehen Sie im Player zu einer Stelle und schneiden Sie dort. Herausgeschnittenes erhalten nur noch Hosts, die den Schnitt auch rückgängig machen können.',
+      recap:
+        'Eine Folie, deren ganze Zeit herausgeschnitten ist, verschwindet auch aus der Zusammenfassung des Meetings. Chat, Umfragen und Whiteboards bleiben dort.',
       held: 'Ein Administrator hat für diese Aufzeichnung eine Löschsperre gesetzt. Ihre Schnitte lassen sich nicht ändern.',
       cutBefore: 'Alles davor abschneiden',
       cutAfter: 'Alles danach abschneiden',
@@ -3347,6 +3351,8 @@ export const portal: PortalTexts = {
       released: 'Alle, die die Aufzeichnung abspielen können, sehen das.',
       release: 'Freigeben',
       withdraw: 'Zurückziehen',
+      needsRelease:
+        'Die Zusammenfassung wurde zurückgezogen, weil etwas geschnitten oder gelöscht wurde. Lesen Sie sie und geben Sie sie erneut frei.',
       editPoint: (time) => `Punkt bei ${time} bearbeiten`,
       addPoint: (time) => `Punkt bei ${time} hinzufügen`,
       create: 'Kurzfassung erstellen',

@@ -1046,6 +1046,8 @@ export const call: CallTexts = {
       endsWithMeeting: 'La grabación termina con la reunión.',
       startHint:
         'Se pide el consentimiento de todos y solo se graba a quienes aceptan. Al iniciar la grabación, usted acepta que se le grabe.',
+      startWithoutYou:
+        'Solo se graba a quienes aceptan. Usted no aceptó, así que ni usted ni sus diapositivas estarán en la grabación. Para cambiarlo, elija «Grabarme» abajo.',
       pause: 'Pausar',
       resume: 'Reanudar',
       stop: 'Detener grabación',
@@ -3314,6 +3316,8 @@ export const portal: PortalTexts = {
       saveName: 'Guardar título',
       cuts: 'Recortes',
       hint: 'Lleve el reproductor a un momento y recorte ahí. Solo los anfitriones conservan lo recortado y pueden deshacer el recorte.',
+      recap:
+        'Una diapositiva cuyo tiempo se recorta por completo también desaparece del resumen de la reunión. El chat, las encuestas y las pizarras siguen allí.',
       held: 'Un administrador protegió esta grabación, así que no se pueden cambiar sus recortes.',
       cutBefore: 'Recortar todo lo anterior',
       cutAfter: 'Recortar todo lo posterior',
@@ -3340,6 +3344,7 @@ export const portal: PortalTexts = {
       released: 'La ven todos los que pueden reproducir la grabación.',
       release: 'Publicar',
       withdraw: 'Retirar',
+      needsRelease: 'El resumen se retiró porque se recortó o eliminó algo. Léalo y vuelva a publicarlo.',
       editPoint: (time) => `Editar el punto en ${time}`,
       addPoint: (time) => `Añadir un punto en ${time}`,
       create: 'Crear síntesis',

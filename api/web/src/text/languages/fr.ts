@@ -1092,6 +1092,8 @@ export const call: CallTexts = {
       endsWithMeeting: 'L’enregistrement se termine avec la réunion.',
       startHint:
         'Le consentement de chacun est demandé, et seules les personnes qui acceptent sont enregistrées. En démarrant l’enregistrement, vous acceptez d’y figurer.',
+      startWithoutYou:
+        'Seules les personnes qui acceptent sont enregistrées. Vous avez refusé\u00a0: ni vous ni vos diapositives ne figurerez dans l’enregistrement. Pour changer cela, choisissez «\u00a0M’enregistrer\u00a0» ci-dessous.',
       pause: 'Mettre en pause',
       resume: 'Reprendre',
       stop: 'Arrêter l’enregistrement',
@@ -3361,6 +3363,8 @@ export const portal: PortalTexts = {
       saveName: 'Enregistrer le titre',
       cuts: 'Coupes',
       hint: 'Placez le lecteur au moment voulu, puis coupez. Seuls les hôtes ont encore accès aux parties coupées et peuvent les rétablir.',
+      recap:
+        'Une diapositive dont toute la durée est coupée disparaît aussi du récapitulatif. Le chat, les sondages et les tableaux blancs y restent.',
       held: 'Un administrateur a protégé cet enregistrement\u00a0: ses coupes ne peuvent pas être modifiées.',
       cutBefore: 'Couper tout ce qui précède',
       cutAfter: 'Couper tout ce qui suit',
@@ -3387,6 +3391,8 @@ export const portal: PortalTexts = {
       released: 'Toutes les personnes qui peuvent lire l’enregistrement le voient.',
       release: 'Publier',
       withdraw: 'Retirer',
+      needsRelease:
+        'Le résumé a été retiré, car un passage a été coupé ou supprimé. Relisez-le, puis publiez-le à nouveau.',
       editPoint: (time) => `Modifier le point à ${time}`,
       addPoint: (time) => `Ajouter un point à ${time}`,
       create: 'Créer un résumé',

@@ -1037,6 +1037,8 @@ export const call: CallTexts = {
       endsWithMeeting: 'A gravação termina com a reunião.',
       startHint:
         'Pedimos o consentimento de todos, e só quem aceita é gravado. Ao iniciar a gravação, você aceita fazer parte dela.',
+      startWithoutYou:
+        'Só quem aceita é gravado. Você recusou, por isso nem você nem seus slides estarão na gravação. Para mudar isso, escolha “Pode me gravar” abaixo.',
       pause: 'Pausar',
       resume: 'Retomar',
       stop: 'Parar gravação',
@@ -3294,6 +3296,8 @@ export const portal: PortalTexts = {
       saveName: 'Salvar título',
       cuts: 'Cortes',
       hint: 'Leve o reprodutor até um momento e corte ali. Só os anfitriões continuam com acesso ao que foi cortado e podem desfazer o corte.',
+      recap:
+        'Um slide cujo tempo é todo cortado também sai do resumo da reunião. O chat, as enquetes e os quadros brancos continuam lá.',
       held: 'Um administrador protegeu esta gravação, por isso os cortes não podem ser alterados.',
       cutBefore: 'Cortar tudo antes',
       cutAfter: 'Cortar tudo depois',
@@ -3320,6 +3324,7 @@ export const portal: PortalTexts = {
       released: 'Todos que podem reproduzir a gravação a veem.',
       release: 'Publicar',
       withdraw: 'Retirar',
+      needsRelease: 'O resumo foi retirado porque algo foi cortado ou excluído. Leia-o e publique-o novamente.',
       editPoint: (time) => `Editar o ponto em ${time}`,
       addPoint: (time) => `Adicionar um ponto em ${time}`,
       create: 'Criar síntese',
