@@ -339,6 +339,19 @@ def missing(old: Any, new: Any, at: str) -> list[str]:
     return [] if old == new else [f"{at}: was {old!r:.80}, is {new!r:.80}"]
 
 
+def without_default_tracks(request: str, response: Any) -> Any:
+    """A kept response as it is since format 7, which takes the separate tracks from existing shares and policies."""
+    data = response.get("data") if isinstance(response, dict) else None
+    if not isinstance(data, dict):
+        return response
+    if data.get("by_share") and "tracks" in data:
+        return response | {"data": data | {"access": data.get("access", "download"), "tracks": [], "whiteboards": []}}
+    if request.endswith("/api/policy") and data["policy"]["meeting_defaults"]["recording_access"] == "tracks":
+        defaults = data["policy"]["meeting_defaults"] | {"recording_access": "download"}
+        return response | {"data": data | {"policy": data["policy"] | {"meeting_defaults": defaults}}}
+    return response
+
+
 def recorded(request: str, response: Any) -> Any:
     """The part of a response that later versions must repeat."""
     left_out = NOT_RECORDED.union(*(fields for end, fields in ENCODER_FIELDS.items() if request.endswith(end)))
@@ -421,7 +434,7 @@ def compare(title: str, nodes: list[Node], kept: dict[str, Any]) -> None:
     for node in nodes:
         now = api_responses(node, kept)
         for path, old in kept["answers"].items():
-            lines += [f"node {node.number}: {line}" for line in missing(old, now[path], path)]
+            lines += [f"node {node.number}: {line}" for line in missing(without_default_tracks(path, old), now[path], path)]
     played = play_recordings(nodes[-1], kept)
     print(f"{title}: {len(kept['answers'])} responses of {len(nodes)} nodes, {len(lines)} differences, {played} files played ({time.monotonic() - began:.1f} s)")
     if lines:

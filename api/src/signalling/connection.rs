@@ -137,6 +137,8 @@ pub(crate) struct Connection<Tx, Rx> {
     notices_paid_at: Instant,
     data_paid_at: Instant,
     text_paid_at: Instant,
+    /// When the client began its unfinished line of real-time text.
+    line_began_at: Option<Timestamp>,
     /// The number of data messages that the client has broadcast.
     data_sent: u32,
     /// The client's open whiteboards. Absent until it uses one.
@@ -235,6 +237,7 @@ where
             notices_paid_at: now(),
             data_paid_at: now(),
             text_paid_at: now(),
+            line_began_at: None,
             data_sent: 0,
             whiteboards: None,
             whiteboard_requests: FuturesOrdered::new(),

@@ -4,6 +4,7 @@ mod access;
 mod demand;
 mod edits;
 mod guests;
+mod pauses;
 mod playback;
 mod shares;
 mod texts;
@@ -225,7 +226,7 @@ async fn hosts_control_recordings_and_everybody_sees_the_state() {
 
 #[tokio::test]
 async fn attendees_can_play_a_recording_until_they_are_removed() {
-    let scene = Scene::new().await;
+    let scene = Scene::with(json!({"recording_access": "tracks"})).await;
     let (_bob, bobs) = scene.join("bob").await;
     let recording = scene.start().await;
     assert_eq!((scene.ids("bob").await, scene.ids("host").await), (vec![], vec![json!(recording)]), "it still runs");
@@ -279,7 +280,7 @@ async fn attendees_can_play_a_recording_until_they_are_removed() {
 
 #[tokio::test]
 async fn a_recording_includes_captions_and_chat_from_its_time_span() {
-    let scene = Scene::new().await;
+    let scene = Scene::with(json!({"recording_access": "tracks"})).await;
     let (_bob, bobs) = scene.join("bob").await;
     scene.get("host", "POST", "chat", json!({"message": "too early"})).await;
     scene.pass_a_moment().await;

@@ -1,6 +1,7 @@
 //! Slides: adding pages, presenting them, and who may read which.
 
 mod audience;
+mod cuts;
 
 use std::sync::atomic::Ordering;
 

@@ -61,6 +61,17 @@ impl<'w> Recorder<'w> {
         self.compose().await;
     }
 
+    /// Like `finish`, with `count` parts. `before` runs before each, with its number.
+    pub(crate) async fn finish_in_steps(self, speaker: &str, count: u32, before: impl AsyncFn(u32)) {
+        let mut parts = Vec::new();
+        for number in 0..count {
+            before(number).await;
+            parts.push(self.record(speaker, number).await);
+        }
+        self.stop().await;
+        self.publish(parts, &[]).await;
+    }
+
     /// Like `finish`, on a cluster that creates the composite video only on demand.
     pub(crate) async fn finish_on_demand(self, speaker: &str) {
         let parts = vec![self.record(speaker, 0).await];

@@ -156,7 +156,7 @@ pub use features::recordings::consents::ConsentCommand;
 pub use features::recordings::rejection::RecordingRejection;
 pub use features::recordings::shares::ShareCommand;
 pub use features::recordings::summaries::{POINT_TEXT_MAX, SUMMARY_POINTS_MAX, SUMMARY_SPEAKERS_MAX, SummaryCommand};
-pub use features::recordings::{CUTS_MAX, JoinedParts, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
+pub use features::recordings::{CUTS_MAX, JoinedParts, ONGOING, RECORDINGS_MAX, RecordingCommand, RecordingPatch};
 pub use features::registrations::rejection::RegistrationRejection;
 pub use features::registrations::{CONFIRMATION_LIFETIME, REGISTRATIONS_MAX, RegistrationCommand, RegistrationRequest};
 pub use features::streams::STREAM_TARGETS_MAX;
@@ -296,6 +296,8 @@ macro_rules! for_each_table {
             48 since 6: unstored_parts: Table<((MeetingId, RecordingId), (u64, u64)), Option<NodeId>> => deleted_with(recordings),
             /// For each former assignment of a recording, the time in it at which the assignment ended.
             49 since 6: recording_handovers: Table<((MeetingId, RecordingId), u64), u64> => deleted_with(recordings),
+            /// The times of deleted transcript lines, by the log index of their deletion.
+            54 since 7: deleted_lines: Table<((MeetingId, RecordingId), u64), features::recordings::deleted_lines::DeletedLines> => deleted_with(recordings),
             151 since 6: summaries: Table<(MeetingId, RecordingId), Arc<crate::model::Summary>> => deleted_with(recordings),
             /// The consents that were valid during each recording.
             53 since 3: proofs_of_consent: Table<((MeetingId, RecordingId), ParticipantId), Arc<ProofOfConsent>> => deleted_with(recordings),

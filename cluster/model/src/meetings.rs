@@ -359,7 +359,10 @@ pub struct Meeting {
     pub is_personal: bool,
     pub private_chat: PrivateChat,
     pub chat_history: ChatHistory,
+    /// Read it with [`Self::chosen_recording_access`].
     pub recording_access: RecordingAccess,
+    /// Whether somebody has chosen [`RecordingAccess::Tracks`]. Before cluster version 7, it was the default.
+    pub offers_tracks: bool,
     /// How often hosts have revoked the invitation link that bypasses the password. Nodes derive the link from it.
     pub revoked_links: u32,
     /// Set in a deserted single meeting, and in a series that has run out.
@@ -391,6 +394,12 @@ impl Meeting {
             MeetingStatus::Scheduled => Some(self.planned_end()?.max(self.updated_at)),
             MeetingStatus::Live | MeetingStatus::Paused => None,
         }
+    }
+
+    /// What attendees may do with the meeting's recordings. They get separate tracks only by somebody's choice.
+    #[must_use]
+    pub fn chosen_recording_access(&self) -> RecordingAccess {
+        if self.offers_tracks { self.recording_access } else { self.recording_access.min(RecordingAccess::Download) }
     }
 
     /// How often the telephone code was replaced. `None` if the meeting has ended or has `telephone_enabled` off.

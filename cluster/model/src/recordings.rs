@@ -76,6 +76,13 @@ impl Recording {
         end.millis_since(self.started_at).saturating_sub(paused.sum())
     }
 
+    /// The pauses, in milliseconds since the start.
+    pub fn paused(&self) -> impl Iterator<Item = Cut> {
+        let since = |at: Timestamp| at.millis_since(self.started_at);
+        let cut = move |pause: &Pause| Cut { start_ms: since(pause.from), end_ms: pause.to.map_or(u64::MAX, since) };
+        self.pauses.iter().map(cut).filter(|cut| cut.duration_ms() > 0)
+    }
+
     /// Whether a node must process or reprocess the recording for playback.
     #[must_use]
     pub const fn needs_processing(&self) -> bool {

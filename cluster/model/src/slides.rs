@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
-use super::{FileId, ParticipantId, RoomId, Timestamp, UserId, WhiteboardId};
+use super::{FileId, ParticipantId, RecordingId, RoomId, Timestamp, UserId, WhiteboardId};
 
 /// The maximum number of pages in a deck.
 pub const SLIDES_MAX: u16 = 200;
@@ -44,6 +44,10 @@ pub struct Slides {
     pub earlier: BTreeMap<u16, Timestamp>,
     /// Set for a breakout room's worksheet, whose only page is this page of another deck.
     pub source: Option<(WhiteboardId, u16)>,
+    /// When each page last came onto the stage.
+    pub turned_at: BTreeMap<u16, Timestamp>,
+    /// The pages that are private again, each with the recording that they are cut out of.
+    pub cut: BTreeMap<u16, RecordingId>,
 }
 
 impl Slides {

@@ -14,6 +14,8 @@ pub struct Summary {
     pub is_released: bool,
     /// Log index of the last change.
     pub revision: u64,
+    /// Whether it was released until a cut or the deletion of a line.
+    pub needs_release: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

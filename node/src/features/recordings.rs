@@ -22,6 +22,7 @@ mod capture;
 mod complete;
 mod compose;
 mod finish;
+mod gate;
 mod insets;
 mod join;
 mod parts;

@@ -4,8 +4,8 @@
 //! track ─► phrases ─► the speech server, or this node's model ─► captions, into the directory
 //! ```
 //!
-//! A phrase that has a caption is left out. So live captions are kept, and a job that has lost its node continues where
-//! it was. The server gets only the speech of those who have agreed to that, and nothing that is cut.
+//! A phrase that has a caption is left out, and so is one whose caption was deleted. So live captions are kept, and a job
+//! that has lost its node continues where it was. The server gets only the speech of those who have agreed to that, and nothing that is cut.
 
 #[cfg(test)]
 mod tests;
@@ -18,7 +18,7 @@ use anyhow::Result;
 use futures_util::future::{BoxFuture, ready};
 use plenary_api::features::recordings::StoredParts;
 use plenary_directory::model::{
-    Caption, CaptionSource, ExternalProcessing, ParticipantId, Recording, Source, Timestamp,
+    Caption, CaptionSource, Cut, ExternalProcessing, ParticipantId, Recording, Source, Timestamp,
 };
 use plenary_directory::state::{
     CAPTION_TEXT_MAX, CAPTIONS_AT_ONCE, Command, Job, Need, Queue, Recorded, RecordingCommand, Rejection, State,
@@ -57,8 +57,10 @@ struct Speaker {
     id: ParticipantId,
     job: Job,
     epoch: u64,
-    /// The times of their captions so far, in milliseconds since the start of the recording.
+    /// The times of their captions so far, also of deleted ones, in milliseconds since the start of the recording.
     captioned: Vec<Range<u64>>,
+    /// The pauses, and the times without their consent. Plenary 0.6 has recorded a little of these.
+    unrecorded: Vec<Cut>,
     context: Context,
     /// How many of their latest phrases the server has refused.
     refused: u8,
@@ -105,11 +107,16 @@ impl Transcriber {
     async fn transcribe(&self, job: Job, epoch: u64) -> Result<()> {
         let (state, recording) = self.jobs.read(job, |one| Need::transcript(one.id)).await?;
         let (index, captioned) = (self.jobs.index(&state, &recording).await?, captioned_times(&state, &recording));
-        drop(state);
+        let mut speakers = Vec::new();
         for track in index.tracks().iter().filter(|track| track.info.source == Source::Microphone) {
             let (id, context) = (track.info.participant, Context::new(self.language.as_deref()));
-            let captioned = captioned.get(&id).cloned().unwrap_or_default();
-            let mut speaker = Speaker { id, job, epoch, captioned, context, refused: 0, lines: Vec::new() };
+            let deleted = state.deleted_lines_of(&recording, id).map(|time| time.start_ms..time.end_ms);
+            let captioned = captioned.get(&id).into_iter().flatten().cloned().chain(deleted).collect();
+            let (unrecorded, lines) = (unrecorded_times(&state, &recording, id), Vec::new());
+            speakers.push((track, Speaker { id, job, epoch, captioned, unrecorded, context, refused: 0, lines }));
+        }
+        drop(state);
+        for (track, mut speaker) in speakers {
             let result = self.transcribe_track(track, &mut speaker).await;
             // Keep what has been recognised, also if a phrase has failed.
             self.store(&mut speaker).await?;
@@ -127,8 +134,12 @@ impl Transcriber {
                 StoredParts { storage, directory, state: &state, recording: &recording }.read(fragment.piece()).await?;
             drop(state);
             // Measuring the levels decodes the audio.
+            let unrecorded = speaker.unrecorded.clone();
             phrases = spawn_blocking(move || {
-                fragment.packets(&bytes).for_each(|(time_ms, packet)| phrases.handle_packet(time_ms, packet));
+                let is_recorded = |time_ms: u64| !unrecorded.iter().any(|time| time.overlaps(time_ms, time_ms));
+                for (time_ms, packet) in fragment.packets(&bytes).filter(|(time_ms, _)| is_recorded(*time_ms)) {
+                    phrases.handle_packet(time_ms, packet);
+                }
                 phrases
             })
             .await?;
@@ -141,7 +152,8 @@ impl Transcriber {
                 if speaker.lines.len() + lines.len() > CAPTIONS_AT_ONCE {
                     self.store(speaker).await?;
                 }
-                speaker.lines.extend(lines.into_iter().map(|line| caption(&recording, speaker.id, line)));
+                let lines: Vec<Caption> = lines.into_iter().map(|line| caption(&recording, speaker, line)).collect();
+                speaker.lines.extend(lines);
             }
         }
         Ok(())
@@ -231,10 +243,20 @@ impl Transcriber {
     }
 }
 
-/// The times of each speaker's captions in a recording.
+fn unrecorded_times(state: &State, recording: &Recording, speaker: ParticipantId) -> Vec<Cut> {
+    let since = |at: Timestamp| at.millis_since(recording.started_at);
+    let times = state.unrecorded_times(recording, Some(speaker));
+    Cut::merged(times.map(|time| Cut { start_ms: since(time.start), end_ms: since(time.end) }))
+}
+
+/// The times of each speaker's captions in a recording. One that reaches into a pause is not in it, so the recorded part of
+/// its speech still needs a line.
 fn captioned_times(state: &State, recording: &Recording) -> BTreeMap<ParticipantId, Vec<Range<u64>>> {
     let mut times: BTreeMap<ParticipantId, Vec<Range<u64>>> = BTreeMap::new();
-    for (_, line) in state.captions(recording.meeting).filter(|(_, line)| line.belongs_to(recording)) {
+    let is_recorded = |line: &Caption| {
+        line.belongs_to(recording) && state.is_recorded_throughout(recording, line.participant, line.start, line.end)
+    };
+    for (_, line) in state.captions(recording.meeting).filter(|(_, line)| is_recorded(line)) {
         // Someone who types may speak at the same time.
         if let Some(speaker) = line.participant.filter(|_| line.source != CaptionSource::RealTimeText) {
             let [start, end] = [line.start, line.end].map(|at| at.millis_since(recording.started_at));
@@ -248,14 +270,17 @@ fn time_in(recording: &Recording, time_ms: u64) -> Timestamp {
     recording.started_at.after(Duration::from_millis(time_ms))
 }
 
-fn caption(recording: &Recording, speaker: ParticipantId, (time, mut text, language): Line) -> Caption {
+fn caption(recording: &Recording, speaker: &Speaker, (time, mut text, language): Line) -> Caption {
+    // The line has only recorded speech, but its margins can reach into a pause, which would hide it.
+    let whole = Cut { start_ms: time.start, end_ms: time.end };
+    let time = whole.without(&speaker.unrecorded).max_by_key(|piece| piece.duration_ms()).unwrap_or(whole);
     text.truncate(text.floor_char_boundary(CAPTION_TEXT_MAX));
     Caption {
-        participant: Some(speaker),
+        participant: Some(speaker.id),
         name: String::new(),
         text,
-        start: time_in(recording, time.start),
-        end: time_in(recording, time.end),
+        start: time_in(recording, time.start_ms),
+        end: time_in(recording, time.end_ms),
         language,
         source: CaptionSource::Speech,
         room: recording.room,

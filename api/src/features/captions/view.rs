@@ -5,9 +5,9 @@ use std::fmt;
 use std::str::FromStr;
 
 use plenary_directory::model::{
-    Caption, CaptionSource, MeetingId, ParticipantId, Pause, Recording, RoomId, Timestamp, folded,
+    Caption, CaptionSource, MeetingId, ParticipantId, Recording, RoomId, Timestamp, folded,
 };
-use plenary_directory::state::State;
+use plenary_directory::state::{Recorded as _, State};
 use plenary_protocol::{CaptionInfo, CaptionSourceName, Push};
 use plenary_recording::{RecordingIndex, Span};
 use schemars::JsonSchema;
@@ -124,8 +124,8 @@ pub(crate) struct Line {
     pub(crate) reading_ms: u64,
 }
 
-/// The captions from a recording's room whose speakers were being recorded at the time, in storage order. Those that
-/// reach into a cut of the index are left out.
+/// The captions from a recording's room whose speakers were being recorded all the time, in storage order. Those that
+/// reach into a pause, a time without consent or a cut of the index are left out.
 pub(crate) fn recorded_captions<'s>(
     state: &'s State,
     recording: &'s Recording,
@@ -136,18 +136,16 @@ pub(crate) fn recorded_captions<'s>(
         tracks.entry(track.info.participant).or_default().push(track.span);
     }
     let is_within = move |caption: &Caption| {
-        caption.room == recording.room
-            && caption.end >= recording.started_at
-            && recording.ended_at.is_none_or(|end| caption.start <= end)
+        caption.belongs_to(recording)
+            && state.is_recorded_throughout(recording, caption.participant, caption.start, caption.end)
     };
     let cuts = index.cuts().to_vec();
     let is_recorded = move |caption: &Caption| {
         let said = span_in(recording, caption);
         let overlaps = |track: &Span| track.start_ms <= said.end_ms && said.start_ms <= track.end_ms;
-        let is_paused = |pause: &Pause| pause.from <= caption.start && pause.to.is_none_or(|to| caption.start < to);
         // A typist may have no track. Their lines are stored only with their consent.
         let is_heard = if caption.source == CaptionSource::RealTimeText {
-            recording.audio && !recording.pauses.iter().any(is_paused)
+            recording.audio
         } else {
             caption.participant.is_none_or(|speaker| tracks.get(&speaker).is_some_and(|own| own.iter().any(overlaps)))
         };

@@ -430,7 +430,7 @@ fn patch(draft: Draft, meeting: &Meeting, password_hash: Option<Option<String>>)
         e2ee: draft.e2ee.filter(|e2ee| *e2ee != meeting.e2ee),
         private_chat: draft.private_chat.filter(|chat| *chat != meeting.private_chat),
         chat_history: draft.chat_history.filter(|history| *history != meeting.chat_history),
-        recording_access: draft.recording_access.filter(|access| *access != meeting.recording_access),
+        recording_access: draft.recording_access.filter(|access| *access != meeting.chosen_recording_access()),
         webinar: draft.webinar.filter(|webinar| *webinar != meeting.webinar),
         breakout_permissions: draft.breakout_permissions.filter(|wanted| *wanted != meeting.breakout_permissions),
         telephone_enabled: draft.telephone_enabled.filter(|is_on| *is_on != meeting.telephone_enabled),

@@ -159,7 +159,7 @@ impl MeetingView {
             private_chat: unless_default(meeting.private_chat),
             chat_history: unless_default(meeting.chat_history),
             recording_config: meeting.recording.clone(),
-            recording_access: unless_default(meeting.recording_access),
+            recording_access: unless_default(meeting.chosen_recording_access()),
             webinar: unless_default(meeting.webinar),
             breakout_permissions: unless_default(meeting.breakout_permissions),
             telephone_enabled: meeting.telephone_enabled,

@@ -110,7 +110,7 @@ pub(super) fn read_policy(fields: &mut Fields<'_>, limits: RetentionLimits) -> (
             .protective(Protective::always("meeting_defaults").hints("defaults"), |fields, name| {
                 fields.object(name, read_defaults)
             })
-            .unwrap_or_default(),
+            .unwrap_or_else(MeetingDefaults::usual),
         locked: locked.into_iter().flatten().collect(),
         retention: retention.unwrap_or_default(),
         engagement_scores: read_switch(fields, "engagement_scores").unwrap_or(open.engagement_scores),
@@ -227,7 +227,7 @@ fn read_defaults(fields: &mut Fields<'_>) -> MeetingDefaults {
         "telephone_enabled",
         "People can join new meetings by telephone, if those admit guests. Default: false.",
     );
-    let open = MeetingDefaults::default();
+    let open = MeetingDefaults::usual();
     MeetingDefaults {
         waiting_room_enabled: fields.protective(WAITING_ROOM, Fields::boolean).unwrap_or(open.waiting_room_enabled),
         guests_allowed: fields.protective(GUESTS_ALLOWED, Fields::boolean).unwrap_or(open.guests_allowed),

@@ -199,7 +199,7 @@ impl FileSources<'_> {
     }
 
     fn chat(&self) -> Chat {
-        Chat::during(Arc::clone(self.state), self.recording, self.viewer()).without(self.recording, &self.hidden_cuts())
+        Chat::during(Arc::clone(self.state), self.recording, self.viewer()).without(self.recording, &self.left_out())
     }
 
     /// Lazily maps the transcript's lines that match the search terms.
@@ -301,9 +301,14 @@ impl FileSources<'_> {
         if self.watcher.sees_all(self.state, self.recording.meeting) { Vec::new() } else { self.recording.all_cuts() }
     }
 
-    /// The polls that were open during the recording, except those that were opened during a cut.
+    /// The hidden cuts, and the pauses, of which nobody gets anything.
+    fn left_out(&self) -> Vec<Cut> {
+        self.hidden_cuts().into_iter().chain(self.recording.paused()).collect()
+    }
+
+    /// The polls that were open during the recording, except those that were opened during a cut or a pause.
     fn polls(&self) -> impl Iterator<Item = PollInfo> + use<> {
-        let cuts = self.hidden_cuts();
+        let cuts = self.left_out();
         let is_cut = |at: Timestamp| self.recording.is_cut(&cuts, at, at);
         let is_during = |poll: &&Poll| poll.belongs_to(self.recording) && !poll.opened_at.is_some_and(is_cut);
         let (state, viewer) = (Arc::clone(self.state), self.viewer());
@@ -313,7 +318,7 @@ impl FileSources<'_> {
 
     /// The questions that were asked during the recording.
     fn questions(&self) -> impl Iterator<Item = QuestionInfo> + use<> {
-        let cuts = self.hidden_cuts();
+        let cuts = self.left_out();
         let is_during = |one: &&Question| {
             one.belongs_to(self.recording) && !self.recording.is_cut(&cuts, one.asked_at, one.asked_at)
         };
@@ -327,15 +332,20 @@ impl FileSources<'_> {
     }
 
     /// The whiteboards that existed in the recording's room during the recording. It is not known when their elements were
-    /// drawn, so those that existed during a cut are left out.
+    /// drawn, so those that existed during a cut are left out, and those that may have been changed in a pause.
     fn whiteboards(&self) -> impl Iterator<Item = &Whiteboard> {
         let (viewer, last_cut) = (self.viewer(), self.hidden_cuts().pop());
         let is_uncut = move |one: &&Whiteboard| {
             last_cut.is_none_or(|cut| one.created_at.millis_since(self.recording.started_at) >= cut.end_ms)
         };
+        let is_unpaused = move |one: &&Whiteboard| {
+            let [from, to] = [one.created_at, one.changed_at.unwrap_or(one.created_at)];
+            !self.recording.is_cut(&Vec::from_iter(self.recording.paused()), from, to)
+        };
         self.state
             .whiteboards(self.recording.meeting)
             .filter(is_uncut)
+            .filter(is_unpaused)
             .filter(move |one| one.belongs_to(self.recording) && viewer.sees(self.state, *one))
     }
 }

@@ -2,17 +2,18 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::{Cut, Recording, RecordingId, RoomId, Timestamp};
+use plenary_directory::model::{Cut, ParticipantId, Recording, RecordingId, RoomId, Timestamp};
 use plenary_directory::state::{Command, RecordingCommand, RecordingPatch, RecordingRejection, State};
 use uuid::Uuid;
 
+use super::cut_slides::cut_slides;
 use super::cuts::{hidden_cuts, media_without, read_cuts, timeline_for, timeline_of_composite};
 use super::demand::{self, read_demand};
 use super::files::FileSources;
 use super::media::{composed_index_of, index_of};
 use super::reader::Reader;
 use super::summary::is_latest;
-use super::view::{MeetingRecordings, RecordingDetails, RecordingView, Transcript, ViewBuilder};
+use super::view::{MeetingRecordings, RecordingDetails, RecordingView, Transcript, ViewBuilder, recorded_as};
 use crate::auth::Action;
 use crate::auth::recordings::Watcher;
 use crate::features::captions::view::Words;
@@ -155,8 +156,8 @@ pub(crate) fn endpoints() -> [Endpoint; 16] {
             erase,
         )
         .description(
-            "Removes the participant's tracks and captions from all recordings and transcripts of the meeting. \
-                The recordings cannot be played until this has finished. Participants can erase themselves; hosts and \
+            "Removes the participant's tracks and captions from all recordings and transcripts of the meeting, \
+                also those of their second device. The recordings cannot be played until this has finished. Participants can erase themselves; hosts and \
                 co-hosts can erase anyone.",
         ),
     ]
@@ -186,7 +187,9 @@ async fn list(
         ViewBuilder { app: &reader.app, site: &site, state: &state, watcher, known_id: reader.known_id }.summary(one)
     };
     let recordings = recordings.into_iter().map(view).collect();
-    Ok(ApiResponse::new(state.revision(), MeetingRecordings { recordings }).with_next_cursor(next))
+    let recorded_as =
+        reader.request().and_then(|request| recorded_as(request, &state, state.recordings(reader.meeting)));
+    Ok(ApiResponse::new(state.revision(), MeetingRecordings { recordings, recorded_as }).with_next_cursor(next))
 }
 
 async fn read(
@@ -309,7 +312,7 @@ async fn change_running(
     // nothing changes, but the response must not reveal it.
     let shown = recordings.filter(|one| is_latest(&state, one) || watcher.may_see(&state, one));
     let recordings = shown.map(|one| views.summary(one)).collect();
-    Ok(ApiResponse::new(revision, MeetingRecordings { recordings }))
+    Ok(ApiResponse::new(revision, MeetingRecordings { recordings, recorded_as: None }))
 }
 
 async fn update(
@@ -329,8 +332,12 @@ async fn update(
     }
     let since = recording.ended_at.unwrap_or(recording.started_at);
     let delete_at = days.map(|days| days.map(|days| later(since, days)));
+    let cut_slides = match &cuts {
+        Some(cuts) => cut_slides(&request.app, &state, recording, cuts).await?,
+        None => None,
+    };
     let (meeting, recording) = (request.id, recording.id);
-    let patch = RecordingPatch { is_held, delete_at, composes, title, cuts };
+    let patch = RecordingPatch { is_held, delete_at, composes, title, cuts, cut_slides };
     let revision = propose(&request, 0, RecordingCommand::Update { meeting, recording, patch }).await?;
     let state = request.app.directory().read_local();
     let views = ViewBuilder { app: &request.app, site: &site, state: &state, watcher, known_id: request.id };
@@ -378,7 +385,12 @@ async fn erase(path: ParticipantPath, request: ParticipantRequest) -> Result<Mes
     if request.participant(&state).is_none_or(|me| me.id != participant) {
         request.check(Action::ManageRecordings).await?;
     }
-    let revision = propose(&request, 0, RecordingCommand::Erase { meeting, participant }).await?;
+    let devices = state.participant(meeting, participant).map(|one| state.with_second_devices(one).skip(1));
+    let devices: Vec<ParticipantId> = devices.into_iter().flatten().map(|one| one.id).collect();
+    let mut revision = propose(&request, 0, RecordingCommand::Erase { meeting, participant }).await?;
+    for (part, participant) in (1..).zip(devices) {
+        revision = propose(&request, part, RecordingCommand::Erase { meeting, participant }).await?;
+    }
     Ok(MessageResponse::new(revision, "Participant erased from the recordings"))
 }
 

@@ -170,6 +170,21 @@ pub(super) fn if_limited(access: Option<RecordingAccess>) -> Option<RecordingAcc
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct MeetingRecordings {
     pub(crate) recordings: Vec<RecordingView>,
+    /// In the list: the caller's participant id if they are in one of the meeting's recordings, even one that they can't
+    /// see. They can erase themselves with it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) recorded_as: Option<ParticipantId>,
+}
+
+/// The id with which the caller can erase themselves, if they are in one of these recordings.
+pub(super) fn recorded_as<'s>(
+    request: &ParticipantRequest,
+    state: &'s State,
+    recordings: impl IntoIterator<Item = &'s Recording>,
+) -> Option<ParticipantId> {
+    let me = request.participant(state).filter(|_| request.may(state, Action::ViewRecordings))?;
+    let is_in = |one: &Recording| state.with_second_devices(me).any(|device| state.is_in_recording(one, device));
+    recordings.into_iter().any(is_in).then_some(me.id)
 }
 
 /// A recording with its tracks and files. Times are in milliseconds since its start. Links need no token, and expire
@@ -195,6 +210,9 @@ pub(crate) struct RecordingDetails {
     can_change: bool,
     /// The caller can have the speech transcribed that has no lines yet.
     can_transcribe: bool,
+    /// The caller's participant id if they are in this recording. They can erase themselves with it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    recorded_as: Option<ParticipantId>,
     /// A renewed room token, so that callers who sent one can keep watching. Tokens are renewed for up to 12 hours
     /// after the caller joined or last took part.
     access_token: Option<String>,
@@ -552,6 +570,7 @@ impl ViewBuilder<'_> {
             files: files.collect(),
             can_change,
             can_transcribe: can_change && self.app.settings.transcribes,
+            recorded_as: request.and_then(|one| recorded_as(one, self.state, [recording])),
             access_token: request
                 .filter(|one| one.may(self.state, Action::ViewRecordings))
                 .and_then(|one| one.renewed_token(self.state)),

@@ -26,6 +26,9 @@ pub(super) struct SummaryView {
     edited: bool,
     /// Everyone who may play the recording gets it.
     released: bool,
+    /// Present, and `true`, if a cut or the deletion of a line has withdrawn it. Read it again before you release it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    needs_release: bool,
     /// In the order of time.
     points: Vec<PointView>,
     /// Send it with a change, so that you don't release what you have not read.
@@ -69,6 +72,7 @@ impl SummaryView {
             machine_made: true,
             edited: summary.is_edited,
             released: summary.is_released,
+            needs_release: summary.needs_release,
             points: points.collect(),
             revision: summary.revision,
         }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plenary_directory::model::{Caption, CaptionSource};
+use plenary_directory::model::{Caption, CaptionSource, Timestamp};
 use plenary_directory::state::{CaptionCommand, CaptionWriter, Command};
 use plenary_protocol::{ErrorCode, ProtocolError, Push, RealTimeTextInfo};
 
@@ -31,6 +31,8 @@ impl<Tx, Rx> Connection<Tx, Rx> {
             return Err(ProtocolError { retry_after_ms, ..error(ErrorCode::RateLimitExceeded, message) });
         }
         self.text_paid_at = paid_at + INTERVAL;
+        let began_at = self.line_began_at.unwrap_or_else(|| self.app.services.clock.now());
+        self.line_began_at = typed.is_readable().then_some(began_at);
         self.send_text(typed, |push| NoticeContent::Data { push })
     }
 
@@ -38,6 +40,7 @@ impl<Tx, Rx> Connection<Tx, Rx> {
     pub(super) fn finish_line(&mut self, typed: TypedText) {
         self.pace.charge(CHANGE, now());
         let command = self.command_to_store(&typed);
+        self.line_began_at = None;
         let sent = self.count_message().and_then(|()| self.send_text(typed, |push| NoticeContent::TypedLine { push }));
         let directory = Arc::clone(&self.app.services.directory);
         self.operations.push_back(Box::pin(async move {
@@ -77,11 +80,16 @@ impl<Tx, Rx> Connection<Tx, Rx> {
         {
             return None;
         }
+        // A line counts from its end, unless that would take what was typed in a pause or without consent into a recording.
+        let is_partly_recorded = |began_at: &Timestamp| {
+            let mut here = state.running_recordings_of(meeting).filter(|one| one.room == typed.room);
+            here.any(|one| !state.is_recorded_throughout(one, Some(me), *began_at, at))
+        };
         let line = Caption {
             participant: Some(me),
             name: String::new(),
             text: typed.text.trim().to_owned(),
-            start: at,
+            start: self.line_began_at.filter(is_partly_recorded).unwrap_or(at),
             end: at,
             language: None,
             source: CaptionSource::RealTimeText,

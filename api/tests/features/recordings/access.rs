@@ -192,3 +192,44 @@ async fn the_thumbnail_goes_with_the_composite_video() {
     scene.get("host", "DELETE", &lesson.path, Value::Null).await;
     assert_eq!(thumbnail("host").await, None);
 }
+
+#[tokio::test]
+async fn nobody_gets_separate_tracks_unless_a_host_chooses_that() {
+    let scene = Scene::new().await;
+    let (_bob, path) = (scene.join("bob").await, format!("recordings/{}", scene.record().await));
+    scene.get("host", "PUT", &format!("{path}/share"), json!({"audience": "organisation"})).await;
+    let gets = async |user: &str| {
+        let details = scene.get(user, "GET", &path, Value::Null).await;
+        (details["access"].clone(), details["tracks"] != json!([]))
+    };
+    assert_eq!([gets("bob").await, gets("colleague").await], [(json!("download"), false), (json!("play"), false)]);
+    assert_eq!(scene.get("host", "GET", "", Value::Null).await["recording_access"], "download");
+    scene.get("host", "PATCH", "", json!({"recording_access": "tracks"})).await;
+    scene.get("host", "PUT", &format!("{path}/share"), json!({"audience": "anyone"})).await;
+    scene.get("host", "DELETE", &format!("{path}/share"), Value::Null).await;
+    scene.get("host", "PUT", &format!("{path}/share"), json!({"audience": "organisation"})).await;
+    assert_eq!([gets("bob").await, gets("colleague").await], [(Value::Null, true), (json!("play"), false)]);
+}
+
+#[tokio::test]
+async fn people_learn_that_they_are_recorded_also_if_the_recording_is_withheld() {
+    let scene = Scene::new().await;
+    let ((_bob, bobs), _cyd) = (scene.join("bob").await, scene.join("cyd").await);
+    for (user, agrees) in [("bob", true), ("cyd", false)] {
+        scene.get(user, "POST", "recordings/consent", json!({"consent": agrees})).await;
+    }
+    let id = scene.start().await;
+    scene.finish(&id, &bobs).await;
+    scene.get("host", "POST", "end", Value::Null).await;
+    assert_eq!(scene.open.world.archive().await, 1);
+    let path = format!("recordings/{id}");
+    let recorded_as =
+        async |user: &str, path: &str| scene.get(user, "GET", path, Value::Null).await["recorded_as"].take();
+    for path in ["recordings", &path] {
+        assert_eq!([recorded_as("bob", path).await, recorded_as("cyd", path).await], [json!(bobs), Value::Null]);
+    }
+    scene.get("host", "PUT", &format!("{path}/access"), json!({"access": "hosts"})).await;
+    assert_eq!((scene.ids("bob").await, recorded_as("bob", "recordings").await), (Vec::new(), json!(bobs)));
+    scene.get("bob", "DELETE", &format!("participants/{bobs}/recordings"), Value::Null).await;
+    assert_eq!(recorded_as("bob", "recordings").await, Value::Null);
+}

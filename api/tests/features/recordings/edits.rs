@@ -37,7 +37,11 @@ impl Lecture {
         world.services.clock = Clock::from_fn(move || Timestamp::from_millis(time.load(Ordering::Relaxed)));
         world.directory = Arc::new(Local::single(world.services.clock.clone(), 1));
         world.services.directory = Arc::clone(&world.directory) as _;
-        let scene = Scene::on(LiveServer::with(world).await, json!({"recording_config": {"record_chat": true}})).await;
+        let scene = Scene::on(
+            LiveServer::with(world).await,
+            json!({"recording_config": {"record_chat": true}, "recording_access": "tracks"}),
+        )
+        .await;
         let (bob, bobs) = scene.join("bob").await;
         let id = scene.start().await;
         scene.get("host", "POST", "whiteboards", json!({"name": "Sketch"})).await;

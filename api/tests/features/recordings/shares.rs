@@ -115,7 +115,7 @@ async fn each_audience_has_its_people_also_while_the_meeting_is_archived() {
 #[tokio::test]
 async fn the_audience_gets_the_player_and_nothing_else() {
     let lesson = Lesson::new().await;
-    let (scene, link) = (&lesson.scene, lesson.share(json!({"audience": "anyone"})).await);
+    let (scene, link) = (&lesson.scene, lesson.share(json!({"audience": "anyone", "access": "tracks"})).await);
     let own = lesson.read(&lesson.world().token("host")).await.json()["data"].take();
     assert!(id_in(&own["share"]["url"]).ends_with(&link) && own["can_share"] == true, "{own}");
     file(&own, "chat.txt");
@@ -153,7 +153,9 @@ async fn the_id_of_a_share_plays_the_recording_and_does_not_reveal_the_meeting()
     let (scene, world) = (&lesson.scene, lesson.world());
     scene.get("host", "POST", "end", Value::Null).await;
     for audience in ["anyone", "organisation"] {
-        let url = id_in(&scene.get("host", "PUT", &lesson.share_path(), json!({"audience": audience})).await["url"]);
+        let url = id_in(
+            &scene.get("host", "PUT", &lesson.share_path(), json!({"audience": audience, "access": "tracks"})).await["url"],
+        );
         assert_eq!(world.archive().await, 1);
         let colleague = world.token("colleague");
         let (page, token) = url.split_once("#share=").unwrap_or((&url, &colleague));
@@ -179,7 +181,7 @@ async fn the_id_of_a_share_plays_the_recording_and_does_not_reveal_the_meeting()
 #[tokio::test]
 async fn links_to_files_end_with_the_share_and_do_not_return() {
     let lesson = Lesson::new().await;
-    let first = lesson.share(json!({"audience": "anyone"})).await;
+    let first = lesson.share(json!({"audience": "anyone", "access": "tracks"})).await;
     let track = lesson.read(&first).await.json()["data"]["tracks"][0]["url"].take();
     let later = json!({"audience": "anyone", "expires_at": "2100-01-01T00:00:00Z"});
     assert_eq!(lesson.share(later.clone()).await, first, "a new expiry keeps the link");
@@ -196,7 +198,7 @@ async fn links_to_files_end_with_the_share_and_do_not_return() {
 async fn a_share_expires_although_nothing_is_written() {
     let lesson = Lesson::new().await;
     let end = Timestamp::from_millis(lesson.world().services.clock.now().millis() + 120_000);
-    let link = lesson.share(json!({"audience": "anyone", "expires_at": end})).await;
+    let link = lesson.share(json!({"audience": "anyone", "expires_at": end, "access": "tracks"})).await;
     let track = id_in(&lesson.read(&link).await.json()["data"]["tracks"][0]["url"]);
     let track = &track[track.find("/api/").expect("a path")..];
 

@@ -98,6 +98,7 @@ async fn others_get_a_summary_once_a_host_has_edited_or_released_it() {
 
     class.get("host", "PATCH", "", json!({"cuts": [{"start_ms": 0, "end_ms": 1_000}]})).await;
     assert_eq!(class.points("bob").await, Value::Null);
+    assert_eq!(class.get("host", "GET", "/summary", Value::Null).await["summary"]["needs_release"], true);
     class.get("host", "PATCH", "/summary", json!({"released": true})).await;
     assert_eq!([class.points("bob").await, class.points("host").await], [json!(["Read"]), json!(["Values", "Read"])]);
 }

@@ -117,6 +117,8 @@ pub(crate) enum Beginning {
 /// The summary of a recording.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Summary {
+    /// A host has edited or released it, so a cut only withdraws it.
+    pub(crate) is_kept: bool,
     pub(crate) is_edited: bool,
     pub(crate) is_released: bool,
 }

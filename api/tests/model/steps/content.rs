@@ -150,7 +150,8 @@ impl School {
             let jobs = TextJobs { world, meeting: &meeting.id, recording: &item.id, speaker };
             jobs.transcribe(&item.spoken(), LATER_MS).await;
             jobs.summarise(&[(&item.aside(), 0), (&item.gist(), LATER_MS)]).await;
-            self.facts.meeting_mut().items[place].summary = Some(Summary { is_edited: false, is_released: false });
+            self.facts.meeting_mut().items[place].summary =
+                Some(Summary { is_kept: false, is_edited: false, is_released: false });
         }
         self.advance(ITEM_LENGTH);
         Ok(())
@@ -181,7 +182,7 @@ impl School {
         let (place, path) = self.latest_recording();
         let Item { beginning, summary, .. } = &mut self.facts.meeting_mut().items[place];
         if cuts && *beginning == Some(Beginning::Uncut) {
-            *summary = summary.filter(|one| one.is_edited).map(|one| Summary { is_released: false, ..one });
+            *summary = summary.filter(|one| one.is_kept).map(|one| Summary { is_released: false, ..one });
         }
         if *beginning != Some(Beginning::Deleted) {
             *beginning = Some(if cuts { Beginning::Cut } else { Beginning::Uncut });
@@ -191,14 +192,17 @@ impl School {
 
     pub(super) async fn release_summary(&mut self, is_released: bool) -> Outcome {
         let (place, path) = self.latest_recording();
-        self.facts.meeting_mut().items[place].summary.as_mut().unwrap().is_released = is_released;
+        let summary = self.facts.meeting_mut().items[place].summary.as_mut().unwrap();
+        // Only a release that the host has not taken back counts.
+        summary.is_kept = summary.is_edited || is_released || summary.is_kept && !summary.is_released;
+        summary.is_released = is_released;
         self.by_host("PATCH", &format!("{path}/summary"), json!({"released": is_released})).await.map(drop)
     }
 
     pub(super) async fn edit_summary(&mut self) -> Outcome {
         let (place, path) = self.latest_recording();
         let item = &mut self.facts.meeting_mut().items[place];
-        item.summary = Some(Summary { is_edited: true, is_released: true });
+        item.summary = Some(Summary { is_kept: true, is_edited: true, is_released: true });
         let aside = (item.beginning != Some(Beginning::Deleted)).then(|| json!({"text": item.aside(), "start_ms": 0}));
         let points = json!([aside, {"type": "task", "text": item.gist(), "start_ms": LATER_MS}]);
         self.by_host("PATCH", &format!("{path}/summary"), json!({"points": points})).await.map(drop)

@@ -116,7 +116,7 @@ pub struct MeetingDefaults {
     pub telephone_enabled: bool,
 }
 
-/// The defaults without a policy, which are the loosest values of the settings that can be locked.
+/// The loosest values of the settings that can be locked.
 impl Default for MeetingDefaults {
     fn default() -> Self {
         Self {
@@ -134,6 +134,12 @@ impl Default for MeetingDefaults {
 }
 
 impl MeetingDefaults {
+    /// The defaults where a policy sets none.
+    #[must_use]
+    pub fn usual() -> Self {
+        Self { recording_access: RecordingAccess::Download, ..Self::default() }
+    }
+
     /// The current values in a meeting.
     #[must_use]
     pub fn of(meeting: &Meeting) -> Self {

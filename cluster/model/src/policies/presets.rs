@@ -59,7 +59,7 @@ fn open() -> Policy {
         other_roles: Right::LISTED.into(),
         guests: Right::LISTED.into_iter().filter(|right| *right != Right::Stream).collect(),
         domains: BTreeSet::new(),
-        meeting_defaults: MeetingDefaults::default(),
+        meeting_defaults: MeetingDefaults::usual(),
         locked: BTreeSet::new(),
         retention: RetentionDays::default(),
         engagement_scores: true,

@@ -1,11 +1,13 @@
 //! Transcribes the speech in one room.
 
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use futures_util::future::{Fuse, FusedFuture};
 use plenary_api::features::captions::interim_notice;
+use plenary_codec::packet::{Lag, Packet};
 use plenary_directory::model::{Caption, CaptionSource, ParticipantId, RoomId, Session, Source, Timestamp};
 use plenary_directory::state::{CaptionCommand, CaptionWriter, Command, State};
 use plenary_protocol::{CaptionInfo, CaptionSourceName};
@@ -18,8 +20,31 @@ use crate::workers::tap::{Tap, TapTrack};
 /// How often to check for phrases ended by silence, and for changes to the room.
 const TICK: Duration = Duration::from_millis(200);
 
+/// How long a delay stands for the shorter ones after it, while a queue drains.
+const DELAY_KEPT: Duration = Duration::from_secs(2);
+
 /// A participant and one of their microphones. Each microphone numbers its packets on its own.
 type Speaker = (ParticipantId, Source);
+
+/// How much earlier than their capture times each speaker's latest packets may have been spoken, and when that was seen.
+/// A line that begins too early only stays out of a recording, but one that begins too late would take a pause into it.
+#[derive(Default)]
+struct Delays(BTreeMap<Speaker, (Duration, Instant)>);
+
+impl Delays {
+    fn handle_packet(&mut self, now: Instant, speaker: Speaker, packet: &Packet) {
+        let delay = packet.capture.saturating_duration_since(packet.earliest_capture(now));
+        let is_longest = self.0.get(&speaker).is_none_or(|(longest, at)| delay >= *longest || now > *at + DELAY_KEPT);
+        if delay >= Lag::STEP && is_longest {
+            self.0.insert(speaker, (delay, now));
+        }
+    }
+
+    /// The delay of a phrase that began at this time.
+    fn since(&self, speaker: Speaker, start: Instant) -> Duration {
+        self.0.get(&speaker).filter(|(_, at)| *at + DELAY_KEPT >= start).map_or(Duration::ZERO, |(delay, _)| *delay)
+    }
+}
 
 impl Captioner {
     /// Transcribes a room for as long as it is assigned to this node.
@@ -30,7 +55,7 @@ impl Captioner {
     async fn hear(&self, task: Task) {
         let mut tap = self.taps.open(task.room);
         let (mut selected, mut conversation) = (Vec::new(), Conversation::default());
-        let mut ticks = interval(TICK);
+        let (mut delays, mut ticks) = (Delays::default(), interval(TICK));
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut writing = pin!(Fuse::terminated());
         loop {
@@ -50,26 +75,33 @@ impl Captioner {
                 packet = tap.next() => {
                     // The media worker has stopped, which also stops the node.
                     let Some(packet) = packet else { return };
-                    conversation.handle_packet((packet.participant, packet.source), &packet.packet);
+                    let speaker = (packet.participant, packet.source);
+                    delays.handle_packet(now(), speaker, &packet.packet);
+                    conversation.handle_packet(speaker, &packet.packet);
                 }
             }
             if writing.is_terminated()
                 && let Some(job) = conversation.poll_job(now())
             {
-                writing.set(self.write(task, job).fuse());
+                let delay = delays.since(job.speaker, job.phrase.start());
+                writing.set(self.write(task, job, delay).fuse());
             }
             skip(conversation.take_skipped());
         }
     }
 
     /// Recognises one phrase and publishes its text.
-    async fn write(&self, task: Task, mut job: Job<Speaker>) -> (Job<Speaker>, Option<Recognized>) {
+    async fn write(&self, task: Task, mut job: Job<Speaker>, delay: Duration) -> (Job<Speaker>, Option<Recognized>) {
         let recognized = match job.known.take() {
             Some(known) => Some(known),
             None => self.model.recognize(&job).await,
         };
         match &recognized {
-            Some(Recognized { lines, .. }) => self.publish(task, &job, lines.clone()).await,
+            Some(Recognized { lines, .. }) => {
+                let earlier =
+                    |line: &Line| Line { start: line.start.checked_sub(delay).unwrap_or(line.start), ..line.clone() };
+                self.publish(task, &job, lines.iter().map(earlier).collect()).await;
+            }
             None if job.is_complete => {
                 skip(1);
                 // Publish no lines, which clears the phrase's draft.
@@ -203,6 +235,18 @@ mod tests {
     use plenary_directory::model::{NodeId, PublishedTrack, SessionId};
 
     use super::*;
+    use crate::features::recordings::testing::{participant, speech};
+
+    #[test]
+    fn a_phrase_counts_as_earlier_while_its_packets_are_late() {
+        let (speaker, start, second) = ((participant(1), Source::Microphone), now(), Duration::from_secs(1));
+        let (mut delays, start) = (Delays::default(), start + 10 * second);
+        for (number, lag) in [(0, 3 * second), (1, second), (2, Duration::ZERO)] {
+            let packet = Packet { lag: Lag::of(lag), ..speech(number, start) };
+            delays.handle_packet(packet.capture, speaker, &packet);
+        }
+        assert_eq!([start, start + 5 * second].map(|at| delays.since(speaker, at)), [3 * second, Duration::ZERO]);
+    }
 
     #[test]
     fn a_second_microphone_is_transcribed_only_while_the_first_is_muted() {

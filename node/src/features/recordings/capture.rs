@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::time::{Duration, Instant};
 
 use futures_util::StreamExt;
-use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, RoomId, Source};
+use plenary_directory::model::{MediaKind, NodeId, Recording, RecordingStatus, RoomId, Source, Timestamp};
 use plenary_directory::state::{RecordingCommand, State};
 use plenary_recorder::Depacketizer;
 use plenary_recording::{PartWriter, SpeakerChanges, TrackInfo, WhiteboardWriter};
@@ -13,6 +13,7 @@ use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::assign::successor;
+use super::gate::{Gate, HOLD_MS, Moment};
 use super::insets::Insets;
 use super::parts::PartSender;
 use super::{Recorder, Settings, TICK, Task};
@@ -39,6 +40,7 @@ struct Capture {
     start: Instant,
     tracks: BTreeMap<TrackInfo, Depacketizer>,
     whiteboards: WhiteboardWriter,
+    gate: Gate,
     part: PartWriter,
     part_start_ms: u64,
     keyframes_at_ms: u64,
@@ -75,7 +77,10 @@ impl Recorder {
         tracing::info!(recording = %task.recording, meeting = %task.meeting, "this node records a meeting");
         let recorded = async move {
             let end = self.follow(task, &mut capture, &sender, cancelled).await;
-            capture.finish(&sender);
+            let state = self.directory.read_local();
+            if let Some(recording) = state.recording(task.meeting, task.recording) {
+                capture.finish(&state, recording, self.clock.now(), &sender);
+            }
             end
         };
         let (end, ()) = tokio::join!(recorded, self.store_parts(task, parts));
@@ -106,7 +111,12 @@ impl Recorder {
                 _ = ticks.tick() => {
                     let state = self.directory.read_local();
                     match capture.follow(&state, task, self.node, &self.settings) {
-                        Ok(recording) => capture.end_part_if_due(recording, parts),
+                        Ok(recording) => {
+                            // A pause ends the part, so nothing may stay behind.
+                            let hold_ms = if recording.status == RecordingStatus::Paused { 0 } else { HOLD_MS };
+                            capture.release(&state, recording, self.clock.now(), hold_ms);
+                            capture.end_part_if_due(recording, parts);
+                        }
                         Err(end) => break end,
                     }
                 }
@@ -116,7 +126,10 @@ impl Recorder {
                     // The media worker has stopped, which also stops the node.
                     None => break End::Leaving,
                 },
-                Some(packet) = capture.insets.tap.next() => capture.insets.take(&packet, start, &mut capture.part),
+                Some(packet) = capture.insets.tap.next() => {
+                    let now_ms = capture.now_ms();
+                    capture.insets.take(&packet, start, |track, frame| capture.gate.push(now_ms, track, frame));
+                }
             }
         };
         let dropped = capture.tap.dropped();
@@ -148,6 +161,7 @@ impl Capture {
             start,
             tracks: BTreeMap::new(),
             whiteboards: WhiteboardWriter::default(),
+            gate: Gate::default(),
             part: PartWriter::after_gap(part_start_ms),
             part_start_ms,
             keyframes_at_ms: part_start_ms + KEYFRAMES_AFTER_MS,
@@ -200,20 +214,29 @@ impl Capture {
     }
 
     fn flush(&mut self) {
+        let now_ms = self.now_ms();
         for (track, depacketizer) in &mut self.tracks {
             for frame in depacketizer.finish() {
-                self.part.push(*track, &frame);
+                self.gate.push(now_ms, *track, frame);
             }
         }
     }
 
     fn take(&mut self, packet: &TapPacket) {
         let TapPacket { participant, source, packet, .. } = packet;
-        let track = TrackInfo { participant: *participant, source: *source };
+        let (track, now_ms) = (TrackInfo { participant: *participant, source: *source }, self.now_ms());
         let depacketizer = self.tracks.entry(track).or_insert_with(|| Depacketizer::new(self.start));
         for frame in depacketizer.push(packet) {
             self.speakers.push(track, &frame);
-            self.part.push(track, &frame);
+            self.gate.push(now_ms, track, frame);
+        }
+    }
+
+    /// Moves the frames that have waited for `hold_ms` into the part, if they may be recorded.
+    fn release(&mut self, state: &State, recording: &Recording, time: Timestamp, hold_ms: u64) {
+        let now = Moment { time, ms: self.now_ms() };
+        if self.gate.release(state, recording, now, hold_ms, &mut self.part) {
+            self.keyframes_at_ms = 0;
         }
     }
 
@@ -257,8 +280,9 @@ impl Capture {
         self.part_start_ms = end_ms;
     }
 
-    fn finish(&mut self, parts: &PartSender) {
+    fn finish(&mut self, state: &State, recording: &Recording, time: Timestamp, parts: &PartSender) {
         self.flush();
+        self.release(state, recording, time, 0);
         if !self.is_paused {
             self.end_part(self.now_ms(), parts);
         }
@@ -329,9 +353,15 @@ mod tests {
         for number in [0, 2] {
             capture.take(&TapPacket { participant, source, track, layer: 0, packet: speech(number, capture.start) });
         }
-        let one_frame = capture.part.size();
+        let (world, _) = World::recording(&["Ada"]).await;
+        let (state, recording) = (world.directory.read_local(), world.recorded());
+        let written = |capture: &mut Capture| {
+            capture.release(&state, &recording, recording.started_at.after(Duration::from_mins(1)), 0);
+            capture.part.size()
+        };
+        let one_frame = written(&mut capture);
         capture.select(Vec::new());
-        assert_eq!([one_frame, capture.part.size()], [3, 6]);
+        assert_eq!([one_frame, written(&mut capture)], [3, 6]);
     }
 
     #[tokio::test]

@@ -11,7 +11,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_api::features::recordings::{NeededLines, StoredParts, cuts_of, encode_index};
 use plenary_api::ports::storage::StorageError;
 use plenary_directory::model::{
-    FileId, ObjectPlace, ParticipantId, RecordedPart, Recording, RecordingStatus, StoredObject, WhiteboardId,
+    Cut, FileId, ObjectPlace, ParticipantId, RecordedPart, Recording, RecordingStatus, StoredObject, WhiteboardId,
 };
 use plenary_directory::state::{RECORDING_RETENTION_KEY, RecordingCommand, Rejection, State};
 use plenary_recording::{IndexError, PartIndex, Piece, RecordingIndex, Span, without_cuts, without_participant};
@@ -44,6 +44,19 @@ enum FinishError {
     /// A task panicked, or the process is stopping.
     #[error("a task has stopped")]
     Stopped,
+}
+
+/// How far the last frame before a pause, or the first after it, can reach into it, in milliseconds.
+const PAUSE_EDGE_MS: u64 = 300;
+
+/// The times whose frames no file has: deleted cuts, and pauses. A node that is cut off learns of a pause too late.
+fn left_out(recording: &Recording) -> Vec<Span> {
+    let inner = |pause: Cut| Cut {
+        start_ms: pause.start_ms + PAUSE_EDGE_MS,
+        end_ms: pause.end_ms.saturating_sub(PAUSE_EDGE_MS),
+    };
+    let times = recording.paused().map(inner).chain(recording.deleted_cuts().iter().copied());
+    Cut::merged(times).into_iter().map(Span::from).collect()
 }
 
 /// What has to be removed from the parts.
@@ -134,7 +147,7 @@ impl Recorder {
                 Part::Missing(number) => missing.push(number),
             }
         }
-        let index = RecordingIndex::join(indexes).without_frames_in(&cuts_of(recording, false));
+        let index = RecordingIndex::join(indexes).without_frames_in(&left_out(recording));
         let absent = || missing.iter().filter_map(|number| state.part(recording, *number));
         let lost_until_ms = state.lost_times(recording).map(|time| time.end).max();
         if index.is_empty() {

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use plenary_directory::model::{ParticipantId, Source};
 use plenary_recorder::Depacketizer;
-use plenary_recording::{PartWriter, TrackInfo};
+use plenary_recording::{Frame, TrackInfo};
 
 use crate::workers::tap::{Tap, TapPacket, TapTrack};
 
@@ -48,12 +48,12 @@ impl Insets {
         }
     }
 
-    /// Writes a packet of the tap. `start` is the start of the recording.
+    /// Passes on the frames that a packet of the tap completes. `start` is the start of the recording.
     pub(super) fn take(
         &mut self,
         TapPacket { participant, packet, .. }: &TapPacket,
         start: Instant,
-        part: &mut PartWriter,
+        mut write: impl FnMut(TrackInfo, Frame),
     ) {
         let (depacketizer, is_small) =
             self.cameras.entry(*participant).or_insert_with(|| (Depacketizer::new(start), false));
@@ -62,7 +62,7 @@ impl Insets {
                 *is_small = frame.setup.width.min(frame.setup.height) <= HEIGHT_MAX;
             }
             if *is_small {
-                part.push(TrackInfo::inset_of(*participant), &frame);
+                write(TrackInfo::inset_of(*participant), frame);
             }
         }
     }

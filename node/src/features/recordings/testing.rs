@@ -12,7 +12,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 use plenary_api::ports::storage::{Content, Storage, StorageError};
-use plenary_codec::packet::{Codec, Packet};
+use plenary_codec::packet::{Codec, Lag, Packet};
 use plenary_codec::temporal::Temporal;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
@@ -241,12 +241,13 @@ impl World {
 pub(crate) const DEADLINE: Duration = Duration::from_secs(20);
 
 /// Twenty milliseconds of speech.
-pub(super) fn speech(number: u64, start: std::time::Instant) -> Packet {
+pub(crate) fn speech(number: u64, start: std::time::Instant) -> Packet {
     Packet {
         sequence: number,
         rtp_time: number * 960,
         capture: start + Duration::from_millis(number * 20),
         origin_capture: 0,
+        lag: Lag::NONE,
         marker: false,
         codec: Codec::Opus,
         keyframe: true,

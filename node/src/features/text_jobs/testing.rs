@@ -1,5 +1,6 @@
 //! A recorded class and a server with OpenAI's API, for the tests of transcripts and summaries.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -81,6 +82,11 @@ impl World {
     /// A finished recording with both jobs, in which Ada, Bob and Cyd say two phrases each. Ada lets her speech leave the
     /// cluster, Bob only his text, and Cyd nothing. `meanwhile` runs before it ends.
     pub(crate) async fn with_text_jobs(meanwhile: impl AsyncFnOnce(&Self)) -> Self {
+        Self::with_pause(None, meanwhile).await
+    }
+
+    /// Like [`Self::with_text_jobs`], with a pause at these times, whose speech has been stored anyway.
+    pub(crate) async fn with_pause(pause_ms: Option<Range<u64>>, meanwhile: impl AsyncFnOnce(&Self)) -> Self {
         // The clock is behind until the recording has started, so that it has lasted long enough when it stops.
         let lag = Arc::new(Mutex::new(Duration::from_millis(CLASS_MS)));
         let (read, mut writer) = (Arc::clone(&lag), PartWriter::new(0));
@@ -100,6 +106,17 @@ impl World {
             two_phrases(&mut writer, number);
         }
         let epoch = world.start(RECORDING).await;
+        if let Some(Range { start, end }) = pause_ms {
+            let (meeting, recording) = (MEETING, RECORDING);
+            let steps = [
+                (start, RecordingCommand::Pause { meeting, recording }),
+                (end, RecordingCommand::Resume { meeting, recording }),
+            ];
+            for (at_ms, command) in steps {
+                *lag.lock() = world.recorded_before(at_ms);
+                world.run(Command::Recording(command)).await;
+            }
+        }
         *lag.lock() = Duration::ZERO;
         world.add_written(epoch, writer, 0..CLASS_MS, None).await;
         meanwhile(&world).await;
@@ -107,6 +124,11 @@ impl World {
         let settings = Settings { composes: false, transcribes: true, summarises: true, ..world.settings() };
         world.run_during(settings, world.until("it is ready", |one| one.status == RecordingStatus::Ready)).await;
         world
+    }
+
+    /// How long ago this time of the recording was.
+    fn recorded_before(&self, at_ms: u64) -> Duration {
+        Duration::from_millis(Clock::system().now().millis_since(self.recorded().started_at).saturating_sub(at_ms))
     }
 
     /// Adds a live caption of a second, from a time in the recording.

@@ -1,9 +1,10 @@
 use axum::http::StatusCode;
 use plenary_directory::directory::Directory as _;
+use plenary_directory::state::CaptionCommand;
 use serde_json::json;
 
 use super::*;
-use crate::features::recordings::testing::{MEETING, World};
+use crate::features::recordings::testing::{MEETING, RECORDING, World};
 use crate::features::text_jobs::testing::Server;
 
 fn transcriber(world: &World, server: &Server) -> Transcriber {
@@ -53,6 +54,35 @@ async fn speech_that_is_cut_or_has_a_caption_is_not_sent() {
     world.cut_first_half().await;
     assert_eq!(world.attempt(&transcriber(&world, &server)).await, None);
     assert_eq!((lines(&world), server.requests.lock().len()), (vec!["Ada: Live. at 7".to_owned()], 0));
+}
+
+#[tokio::test]
+async fn the_speech_of_a_deleted_line_is_neither_sent_nor_transcribed_again() {
+    let server = Server::start(|_, _| says("Said.")).await;
+    let world = World::with_text_jobs(async |_| ()).await;
+    let (work, meeting, recording) = (transcriber(&world, &server), MEETING, RECORDING);
+    assert_eq!(world.attempt(&work).await, None);
+    let (entry, number) =
+        world.directory.read_local().captions(meeting).next().map(|(at, one)| (at, one.number)).unwrap();
+    world.run(Command::Caption(CaptionCommand::Correct { meeting, recording, entry, number, text: None })).await;
+    world.run(Command::Recording(RecordingCommand::RequestTranscript { meeting, recording })).await;
+    assert_eq!(world.attempt(&work).await, None);
+    assert_eq!((lines(&world), server.requests.lock().len()), (vec!["Ada: Said. at 6".to_owned()], 2));
+}
+
+#[tokio::test]
+async fn stored_speech_from_a_pause_is_not_sent_and_a_line_ends_before_it() {
+    let server = Server::start(|_, _| says("Said.")).await;
+    // The pause takes the last half second of the first phrase.
+    let world = World::with_pause(Some(2_500..3_050), async |world| world.caption(1, 2_000, "Live.").await).await;
+    assert_eq!(world.attempt(&transcriber(&world, &server)).await, None);
+    let (state, recording, requests) = (world.directory.read_local(), world.recorded(), server.requests.lock());
+    let is_shown = |line: &&Caption| state.is_recorded_throughout(&recording, line.participant, line.start, line.end);
+    let shown: Vec<&str> =
+        state.captions(MEETING).map(|(_, line)| line).filter(is_shown).map(|line| &*line.text).collect();
+    assert_eq!((shown, requests.len()), (vec!["Said."; 2], 2));
+    let [first, second] = [0, 1].map(|number| requests[number].len() as f64 / 32_000.0);
+    assert!(first + 0.4 < second, "phrases of {first} s and {second} s");
 }
 
 #[tokio::test]

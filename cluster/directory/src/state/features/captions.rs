@@ -351,13 +351,14 @@ impl State {
         let place = lines.iter().position(|one| one.number == number && one.belongs_to(recording));
         let place = place.ok_or(RecordingRejection::LineNotFound)?;
         self.check_not_held(meeting, &lines[place])?;
-        match text {
-            Some(text) => text.clone_into(&mut lines[place].text),
-            None => drop(lines.remove(place)),
+        let deleted = text.is_none().then(|| lines.remove(place));
+        if let Some(text) = text {
+            text.clone_into(&mut lines[place].text);
         }
         check_sizes(&lines)?;
         self.put_captions(key, Some(lines.into()));
-        if text.is_none() {
+        if let Some(line) = deleted {
+            self.note_deleted_line(recording, &line);
             self.withdraw_summary(recording);
         }
         self.revoke_claim(Job::of_recording(Queue::Summaries, recording));

@@ -100,6 +100,7 @@ impl State {
             private_chat: new.private_chat,
             chat_history: new.chat_history,
             recording_access: new.recording_access,
+            offers_tracks: self.offers_tracks(new.recording_access),
             revoked_links: 0,
             idle: None,
             webinar: new.webinar,
@@ -124,6 +125,7 @@ impl State {
         }
         let mut meeting = self.with_checked_size(patched(Meeting::clone(old), patch.clone()))?;
         meeting.breakout_permissions = self.unlocked(&meeting.tenant, meeting.breakout_permissions);
+        meeting.offers_tracks = patch.recording_access.map_or(old.offers_tracks, |access| self.offers_tracks(access));
         // A rule turns a single meeting into a series. Earlier cluster versions never change the type this way.
         if patch.recurrence.is_some() && old.can_become_series() && self.cluster_version() >= 3 {
             meeting.meeting_type = MeetingType::Recurring;

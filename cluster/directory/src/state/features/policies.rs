@@ -11,7 +11,7 @@ mod retention;
 
 use std::sync::Arc;
 
-use crate::model::{Author, MeetingId, Policy, Preset, TenantId, Timestamp};
+use crate::model::{Author, LockableSetting, MeetingId, Policy, Preset, RecordingAccess, TenantId, Timestamp};
 use crate::state::{Applied, FeatureCommand, Properties, Rejection, State};
 
 /// Before this cluster version, a policy is stored in its [compact](Policy::compact) form.
@@ -98,6 +98,19 @@ impl State {
     pub fn is_idle(&self, tenant: &TenantId, active: Timestamp, now: Timestamp) -> bool {
         let rule = self.policies.get(tenant).and_then(|stored| stored.policy.idle_minutes.zip(stored.idle_since));
         rule.is_some_and(|(minutes, since)| now.millis_since(active.max(since)) > u64::from(minutes) * 60_000)
+    }
+
+    /// Lowers the default for recordings where it is [`RecordingAccess::Tracks`]. A lock on that value limited nothing.
+    pub(crate) fn remove_tracks_from_policies(&mut self) {
+        let has_tracks =
+            |stored: &StoredPolicy| stored.policy.meeting_defaults.recording_access == RecordingAccess::Tracks;
+        let loose = self.policies.iter().filter(|(_, stored)| has_tracks(stored));
+        for (tenant, mut stored) in loose.map(|(tenant, one)| (tenant.clone(), one.clone())).collect::<Vec<_>>() {
+            let policy = Arc::make_mut(&mut stored.policy);
+            policy.meeting_defaults.recording_access = RecordingAccess::Download;
+            policy.locked.remove(&LockableSetting::RecordingAccess);
+            self.policies.insert(tenant, stored);
+        }
     }
 
     /// Clamps the times of policies to `to`.

@@ -13,6 +13,7 @@ mod command;
 mod consent_proofs;
 pub(crate) mod consents;
 pub(crate) mod content;
+pub(crate) mod deleted_lines;
 mod edits;
 mod erasure;
 mod index;
@@ -27,6 +28,7 @@ pub(crate) mod shares;
 mod spool;
 pub(crate) mod summaries;
 pub(crate) mod transcription;
+mod unrecorded;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -37,6 +39,7 @@ pub use command::{RecordingCommand, RecordingPatch};
 pub use edits::CUTS_MAX;
 pub use joining::JoinedParts;
 use parts::Processed;
+pub use unrecorded::ONGOING;
 
 use crate::model::{
     Author, Completeness, Composition, MeetingId, MeetingStatus, NodeId, ParticipantId, Pause, Recording, RecordingId,
@@ -499,6 +502,9 @@ impl State {
         if let Some(cuts) = &patch.cuts {
             self.set_cuts(&mut recording, cuts)?;
         }
+        if let Some(pages) = &patch.cut_slides {
+            self.set_cut_pages(&recording, pages);
+        }
         recording.is_requested |= patch.composes == Some(true) && self.takes_composite_requests();
         match (patch.composes, &recording.composition) {
             (Some(true), Composition::None | Composition::OnDemand | Composition::Failed(_)) => {
@@ -551,6 +557,7 @@ impl State {
         self.remove_unstored_parts(recording);
         self.remove_erasures(recording, |_| true);
         self.remove_proofs(recording);
+        self.remove_deleted_lines(recording, |_| true);
         self.recording_shares.remove(&(meeting, id));
         self.summaries.remove(&(meeting, id));
         self.remove_maker(crate::state::Secret::Share { meeting, recording: id });

@@ -60,6 +60,7 @@ impl State {
             return Err(RecordingRejection::Held.into());
         }
         self.remove_captions(meeting, is_selected);
+        self.note_deleted_captions(meeting, participant);
         let recordings = self.recordings(meeting).filter(|_| participant.is_none());
         for job in recordings.map(|one| Job::of_recording(Queue::Transcripts, one)).collect::<Vec<Job>>() {
             self.remove_job(job);

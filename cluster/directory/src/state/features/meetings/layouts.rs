@@ -84,4 +84,6 @@ struct_layout!(Meeting {
     chat_history,
     recording_access,
     revoked_links,
-} since 6 { idle, webinar, breakout_permissions, is_preparation, telephone_enabled, replaced_telephone_codes });
+} since 6 { idle, webinar, breakout_permissions, is_preparation, telephone_enabled, replaced_telephone_codes } since 7 {
+    offers_tracks,
+});

@@ -35,7 +35,9 @@ impl State {
     #[must_use]
     pub fn meeting_defaults(&self, tenant: &TenantId, creator: &UserId) -> MeetingDefaults {
         let defaults = self.policy(tenant).map(|policy| policy.meeting_defaults);
-        self.fitted(tenant, creator, defaults.unwrap_or_default())
+        // Cluster version 3 can't store any but the loosest values.
+        let usual = if self.cluster_version() >= 4 { MeetingDefaults::usual() } else { MeetingDefaults::default() };
+        self.fitted(tenant, creator, defaults.unwrap_or(usual))
     }
 
     /// Applies the defaults to a meeting whose settings no host has chosen, where they are stricter. Only a lock
@@ -77,7 +79,8 @@ impl State {
     #[must_use]
     pub fn attendee_access(&self, recording: &Recording, meeting: &Meeting) -> RecordingAccess {
         let limit = self.policy(&meeting.tenant).map(|policy| policy.limits().recording_access);
-        let chosen = recording.access.unwrap_or_else(|| meeting.recording_access.min(limit.unwrap_or_default()));
+        let usual = if self.withholds_tracks() { meeting.chosen_recording_access() } else { meeting.recording_access };
+        let chosen = recording.access.unwrap_or_else(|| usual.min(limit.unwrap_or_default()));
         chosen.min(self.release_limit(&meeting.tenant))
     }
 
@@ -185,7 +188,7 @@ impl State {
             guests_allowed: Some(values.guests_allowed),
             private_chat: Some(values.private_chat),
             chat_history: Some(values.chat_history),
-            recording_access: Some(values.recording_access),
+            recording_access: Some(values.recording_access).filter(|access| *access != meeting.recording_access),
             features: Some(Features { recording_enabled: values.recording_enabled, ..meeting.features }),
             recording: Some(RecordingConfig { auto_record, ..meeting.recording.clone() }),
             permissions: values.attendee_permissions.denied().map(|permission| (permission, false)).collect(),

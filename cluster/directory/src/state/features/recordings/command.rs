@@ -6,7 +6,7 @@ use super::JoinedParts;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     Author, Caption, Composition, Cut, FileId, MeetingId, NodeId, ParticipantId, RecordedPart, RecordingId, RoomId,
-    StorageQuota, StoredObject, Timestamp,
+    StorageQuota, StoredObject, Timestamp, WhiteboardId,
 };
 use crate::state::{Applied, FeatureCommand, Growth, Need, Properties, Rejection, State};
 
@@ -203,9 +203,11 @@ pub struct RecordingPatch {
     pub title: Option<String>,
     /// The cuts that can be undone, in any order.
     pub cuts: Option<Vec<Cut>>,
+    /// The pages of each deck that the recording then shows only in cuts. Only its stored timelines tell that.
+    pub cut_slides: Option<Vec<(WhiteboardId, Vec<u16>)>>,
 }
 
-struct_layout!(RecordingPatch { is_held, delete_at, composes } since 6 { title, cuts });
+struct_layout!(RecordingPatch { is_held, delete_at, composes } since 6 { title, cuts } since 7 { cut_slides });
 struct_layout!(JoinedParts { first, last, file, object });
 enum_layout!(RecordingCommand {
     0 since 2: Start { meeting, recording, room, participant },

@@ -11,6 +11,7 @@ tables!(Recordings {
     missing_parts => nobody,
     unstored_parts => nobody,
     recording_handovers => nobody,
+    deleted_lines => (|_, one| one.speaker.into_iter().collect()),
     recording_erasures => (|(_, who), ()| vec![*who]),
     proofs_of_consent => (|(_, who), _| vec![*who]),
 });

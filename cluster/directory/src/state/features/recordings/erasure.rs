@@ -18,20 +18,31 @@ impl State {
         }
     }
 
-    /// Schedules a participant's erasure from each recording of the meeting that may contain them.
-    pub(crate) fn erase_from_recordings(&mut self, who: &Participant) {
-        let Some(joined_at) = who.joined_at else { return };
+    /// Whether a recording may contain a participant whose erasure has not been requested yet.
+    #[must_use]
+    pub fn is_in_recording(&self, recording: &Recording, who: &Participant) -> bool {
+        let Some(joined_at) = who.joined_at else { return false };
         // Cluster version 2 is less exact: it ignores that participants can return after leaving, and that
         // participants who never consented were not recorded.
         let is_exact = self.cluster_version() >= 3;
         let left_at = who.left_at.filter(|_| !(is_exact && is_visible(who)));
-        let may_be_in = |one: &&Recording| {
-            let was_there =
-                one.ended_at.is_none_or(|end| joined_at <= end) && left_at.is_none_or(|left| left >= one.started_at);
-            was_there && (!is_exact || self.may_have_media_of(one, who.id))
-        };
+        let was_there = recording.ended_at.is_none_or(|end| joined_at <= end)
+            && left_at.is_none_or(|left| left >= recording.started_at);
+        was_there && (!is_exact || self.may_have_media_of(recording, who.id))
+    }
+
+    /// A participant, followed by the further devices with which their user has joined.
+    pub fn with_second_devices<'s>(&'s self, who: &'s Participant) -> impl Iterator<Item = &'s Participant> {
+        let owner = self.meeting(who.meeting).zip(who.user.as_ref());
+        let devices = owner.into_iter().flat_map(move |(meeting, user)| self.devices_of(meeting, user));
+        std::iter::once(who).chain(devices.filter(move |one| one.device.is_second() && one.id != who.id))
+    }
+
+    /// Schedules a participant's erasure from each recording of the meeting that may contain them.
+    pub(crate) fn erase_from_recordings(&mut self, who: &Participant) {
+        let may_be_in = |one: &&Recording| self.is_in_recording(one, who);
         for mut recording in self.recordings(who.meeting).filter(may_be_in).cloned().collect::<Vec<Recording>>() {
-            if is_exact {
+            if self.cluster_version() >= 3 {
                 self.note_erasure(&recording, who.id);
             }
             self.recording_erasures.insert(((recording.meeting, recording.id), who.id), ());

@@ -38,8 +38,11 @@ impl State {
         let is_known = |key: &(MeetingId, RecordingId)| self.recordings.contains_key(key);
         let has_orphan = self.recorded_parts.keys().any(|(recording, _)| !is_known(recording))
             || self.recording_erasures.keys().any(|(recording, _)| !is_known(recording))
+            || self.deleted_lines.keys().any(|(recording, _)| !is_known(recording))
             || self.proofs_of_consent.keys().any(|(recording, _)| !is_known(recording));
-        ensure(!has_orphan, || "parts, erasures and proofs of consent belong to existing recordings".to_owned())?;
+        ensure(!has_orphan, || {
+            "parts, erasures, deleted lines and proofs of consent belong to existing recordings".to_owned()
+        })?;
         self.check_spooled_parts()?;
         let is_part = self.missing_parts.keys().all(|key| self.recorded_parts.contains_key(key));
         ensure(is_part, || "missing parts are on record".to_owned())?;

@@ -20,7 +20,7 @@ pub enum ShareCommand {
         expires_at: Option<Timestamp>,
         /// The secret for a new share.
         secret: [u8; 16],
-        /// `None` keeps that of an open share. A first share gets what the attendees have, and can at least be played.
+        /// `None` keeps that of an open share. A first share can only be played.
         access: Option<RecordingAccess>,
     },
     /// Ends the share of a recording, if it has one.
@@ -86,7 +86,12 @@ impl FeatureCommand for ShareCommand {
                 }
                 let record = state.meeting(meeting).ok_or(Rejection::MeetingNotFound)?;
                 let old = state.recording_share(meeting, recording).filter(|old| old.is_open(state.now));
-                let usual = old.map_or_else(|| state.attendee_access(stored, record), |old| old.access);
+                let first = if state.withholds_tracks() {
+                    RecordingAccess::Play
+                } else {
+                    state.attendee_access(stored, record)
+                };
+                let usual = old.map_or(first, |old| old.access);
                 let (tenant, access) = (record.tenant.clone(), access.unwrap_or(usual).max(RecordingAccess::Play));
                 let kept = old.filter(|old| old.audience == audience);
                 let (revision, secret) = kept.map_or((state.revision, secret), |kept| (kept.revision, kept.secret));
@@ -114,6 +119,26 @@ impl FeatureCommand for ShareCommand {
 }
 
 impl State {
+    /// Whether separate tracks need somebody's choice. Before cluster version 7, meetings and shares gave them by default.
+    pub(crate) fn withholds_tracks(&self) -> bool {
+        self.cluster_version() >= 7
+    }
+
+    /// See [`Meeting::offers_tracks`](crate::model::Meeting::offers_tracks).
+    pub(crate) fn offers_tracks(&self, chosen: RecordingAccess) -> bool {
+        self.withholds_tracks() && chosen == RecordingAccess::Tracks
+    }
+
+    /// Takes the separate tracks from the shares and policies of earlier cluster versions. It is not known whether anybody
+    /// chose them.
+    pub(crate) fn withhold_default_tracks(&mut self) {
+        let with_tracks = self.recording_shares.iter().filter(|(_, share)| share.access == RecordingAccess::Tracks);
+        for (key, share) in with_tracks.map(|(key, share)| (*key, share.clone())).collect::<Vec<_>>() {
+            self.recording_shares.insert(key, RecordingShare { access: RecordingAccess::Download, ..share });
+        }
+        self.remove_tracks_from_policies();
+    }
+
     /// The share of a recording, which may have expired.
     #[must_use]
     pub fn recording_share(&self, meeting: MeetingId, recording: RecordingId) -> Option<&RecordingShare> {

@@ -56,7 +56,7 @@ pub enum SummaryCommand {
 
 enum_layout!(PointKind { 0 since 6: KeyPoint, 1 since 6: Decision, 2 since 6: Task });
 struct_layout!(SummaryPoint { kind, text, start_ms });
-struct_layout!(Summary { points, speakers, is_edited, is_released, revision });
+struct_layout!(Summary { points, speakers, is_edited, is_released, revision } since 7 { needs_release });
 enum_layout!(SummaryCommand {
     0 since 6: Request { meeting, recording },
     1 since 6: Store { meeting, recording, epoch, points, speakers },
@@ -108,7 +108,7 @@ impl FeatureCommand for SummaryCommand {
                     return Err(Rejection::TooLarge);
                 }
                 let (points, speakers) = (checked(points)?, speakers.clone());
-                Some(Summary { points, speakers, is_edited: false, is_released: false, revision })
+                Some(Summary { points, speakers, is_edited: false, is_released: false, revision, needs_release: false })
             }
             Self::Update { points, is_released, based_on, .. } => {
                 let before = state.summary(&recording).filter(|one| based_on.is_none_or(|read| read == one.revision));
@@ -116,7 +116,8 @@ impl FeatureCommand for SummaryCommand {
                 let points = points.as_deref().map_or_else(|| Ok(before.points.clone()), checked)?;
                 let (is_edited, is_released) =
                     (before.is_edited || points != before.points, is_released.unwrap_or(before.is_released));
-                Some(Summary { points, speakers: before.speakers.clone(), is_edited, is_released, revision })
+                let (speakers, needs_release) = (before.speakers.clone(), before.needs_release && !is_released);
+                Some(Summary { points, speakers, is_edited, is_released, revision, needs_release })
             }
             Self::Delete { .. } => None,
         };
@@ -197,10 +198,13 @@ impl State {
         }
     }
 
-    /// Follows a new cut, or the deletion of a line. A host's work is kept, but has to be released again.
+    /// Follows a new cut, or the deletion of a line. What a host has edited or released is kept, but has to be released
+    /// again. Before cluster version 7, only an edited summary is kept.
     pub(crate) fn withdraw_summary(&mut self, recording: &Recording) {
-        self.discard_summary(recording, |summary| !summary.is_edited);
-        self.change_summary(recording, |summary| summary.is_released = false);
+        let needs_release = self.cluster_version() >= 7
+            && self.summary(recording).is_some_and(|one| one.is_released || one.needs_release);
+        self.discard_summary(recording, |summary| !summary.is_edited && !needs_release);
+        self.change_summary(recording, |summary| (summary.is_released, summary.needs_release) = (false, needs_release));
     }
 
     pub(super) fn change_summary(&mut self, recording: &Recording, change: impl FnOnce(&mut Summary)) {

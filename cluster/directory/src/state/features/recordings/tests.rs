@@ -1,5 +1,6 @@
 //! Recordings and consent.
 
+mod access;
 mod edits;
 mod jobs;
 mod joining;

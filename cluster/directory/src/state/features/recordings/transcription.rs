@@ -81,7 +81,9 @@ impl State {
         }
         let complete = |line: &Caption| {
             let speaker = self.participant(recording.meeting, line.participant?)?;
+            let middle_ms = line.start.millis_since(recording.started_at) + line.end.millis_since(line.start) / 2;
             let may_stay = !speaker.is_erased
+                && !self.deleted_lines_of(recording, speaker.id).any(|time| time.overlaps(middle_ms, middle_ms))
                 && self.may_have_media_of(recording, speaker.id)
                 && !recording.is_cut(recording.deleted_cuts(), line.start, line.end);
             let (name, source, room) = (speaker.name.clone(), CaptionSource::Speech, recording.room);

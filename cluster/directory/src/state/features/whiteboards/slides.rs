@@ -4,6 +4,7 @@
 //! those that have been shown to them in the occurrence that last used the deck, or in an earlier one of a series that
 //! they may read: see [`Viewer::sees_page`].
 
+mod cuts;
 #[cfg(test)]
 pub(crate) mod tests;
 
@@ -45,7 +46,10 @@ pub struct NewSlide {
     pub large: Arc<StoredObject>,
 }
 
-struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased } since 6 { rooms, earlier, source });
+struct_layout!(Slides { pages, ready, page, shown, presenter, owner, is_erased } since 6 { rooms, earlier, source } since 7 {
+    turned_at,
+    cut,
+});
 struct_layout!(Slide { width, height, text });
 struct_layout!(NewSlide { page, pages, slide, media_type, small, large });
 
@@ -68,7 +72,7 @@ impl Viewer {
     pub fn sees_page(&self, state: &State, deck: &Whiteboard, page: u16) -> bool {
         let earlier = deck.slides.as_ref().and_then(|slides| slides.earlier.get(&page));
         state.is_page_visible_to(deck, page, self.participant, self.is_host)
-            || earlier.is_some_and(|at| self.periods.contain(*at))
+            || earlier.is_some_and(|at| self.periods.contain(*at)) && !cuts::is_cut(deck, page)
     }
 }
 
@@ -113,7 +117,7 @@ impl State {
             let mut visits = reader.into_iter().flat_map(|reader| self.room_visits_of(deck.meeting, reader));
             visits.any(|visit| visit.room == room && visit.left_at.is_none_or(|left| left >= since))
         };
-        deck.slides.as_ref().is_some_and(|slides| slides.was_shown(page, has_been_in))
+        deck.slides.as_ref().is_some_and(|slides| slides.was_shown(page, has_been_in)) && !cuts::is_cut(deck, page)
     }
 
     /// One image of a page, with the object that holds it.
@@ -236,6 +240,7 @@ impl State {
             }
             slides.clear_audience();
         }
+        self.note_turn(old, &mut slides);
         let audience = room.filter(|_| self.cluster_version() >= PAGES_PER_ROOM_SINCE);
         // A new page is content of this occurrence, which those who attended only earlier ones don't get.
         let changed_at =

@@ -83,7 +83,7 @@ impl Log {
             name: String::new(),
             text: "Hello".to_owned(),
             start: at,
-            end: at,
+            end: at.after(std::time::Duration::from_secs(1)),
             language: None,
             source: CaptionSource::Speech,
             room: None,
@@ -194,7 +194,6 @@ fn deleting_any_speech_of_a_summary_deletes_it_and_rejects_one_that_is_being_mad
 fn a_cut_replaces_the_models_summary_and_withdraws_a_hosts() {
     let mut log = Log::to_transcribe();
     summarise(&mut log, &[1]);
-    log.run(edit(None));
     log.run(cut());
     assert_eq!((log.summarised(), log.is_queued(Queue::Summaries)), (None, true));
 
@@ -209,6 +208,38 @@ fn a_cut_replaces_the_models_summary_and_withdraws_a_hosts() {
         cuts: first_second(),
     }));
     assert_eq!(log.summarised(), Some((vec![4_000], false)));
+}
+
+#[test]
+fn a_released_summary_outlasts_any_number_of_cuts_and_needs_a_new_release() {
+    let needs_release = |log: &Log| log.state.summary(log.the_recording(1)).map(|one| one.needs_release);
+    let mut log = Log::to_transcribe();
+    summarise(&mut log, &[1]);
+    log.run(edit(None));
+    for _ in 0..2 {
+        log.run(cut());
+        log.run(update(1, 1, RecordingPatch { cuts: Some(Vec::new()), ..RecordingPatch::default() }));
+        assert_eq!((log.summarised(), needs_release(&log)), (Some((vec![500, 5_000], false)), Some(true)));
+    }
+    log.run(edit(None));
+    assert_eq!((needs_release(&log), log.is_queued(Queue::Summaries)), (Some(false), false));
+}
+
+#[test]
+fn a_running_transcription_brings_no_deleted_line_back() {
+    let deletions = |entry| {
+        let line = CaptionCommand::Correct { meeting: MEETING, recording: RECORDING, entry, number: 0, text: None };
+        [line, CaptionCommand::Delete { meeting: MEETING, participant: Some(person(1)) }]
+    };
+    for kind in 0..2 {
+        let mut log = Log::to_transcribe();
+        let epoch = log.claim_text_job(Queue::Transcripts);
+        log.add_lines(epoch, &[1]);
+        assert_eq!(log.run(Command::Caption(deletions(log.index)[kind].clone())), Applied::Done);
+        assert_eq!((log.add_lines(epoch, &[1, 2]), log.transcribed()), (Applied::Done, vec![person(2)]));
+        log.run(delete(1));
+        assert_eq!(log.state.deleted_lines.len(), 0);
+    }
 }
 
 #[test]
