@@ -56,7 +56,7 @@ before(async () => {
   await promisify(execFile)('ffmpeg', ['-v', 'error', '-i', SPEECH, '-af', 'apad=pad_dur=2', '-ar', '48000', '-ac', '1', microphone]);
   await once(models.server.listen(0, '127.0.0.1'), 'listening');
   const url = `url = "http://127.0.0.1:${models.server.address().port}/v1"`;
-  const settings = ['[transcription]', 'enabled = true', url, '[summary]', url, '[webhooks]', 'private_networks = ["127.0.0.0/8"]'];
+  const settings = ['[transcription]', 'enabled = true', url, '[summary]', url];
   [node, chromium, firefox] = await Promise.all([startNode(settings.join('\n')), launch([`--use-file-for-fake-audio-capture=${microphone}`]), launchFirefox()]);
 });
 after(async () => {

@@ -94,7 +94,7 @@ struct Class {
 
 impl Class {
     async fn record(settings: &str) -> Result<Self> {
-        let common = "[recording]\ncompose = false\n[webhooks]\nprivate_networks = [\"127.0.0.1/32\"]\n\
+        let common = "[recording]\ncompose = false\n\
                       [transcription]\nenabled = true\nlanguage = \"en\"";
         let cluster = Cluster::start_with(3, 1, format!("{common}\n{settings}\n").leak()).await?;
         let (meeting, host) = (cluster.create_live_meeting().await?, cluster.host(1)?);

@@ -5,6 +5,7 @@ use std::time::Duration;
 use anyhow::{Result, anyhow, ensure};
 use hyper::header::{AUTHORIZATION, CONTENT_TYPE, HeaderValue};
 use hyper::{Method, Request, Response, StatusCode};
+use ipnet::{Ipv4Net, Ipv6Net};
 use plenary_api::ports::web::{ResponseLimits, WebClient};
 use plenary_api::settings::ReceiverRules;
 use reqwest::Url;
@@ -47,14 +48,7 @@ impl ModelServer {
     pub(crate) fn for_speech(config: &Config) -> Result<Option<Self>, ConfigError> {
         let section = &config.transcription;
         let url = if section.enabled { section.url.as_str() } else { "" };
-        Self::new(
-            "the speech server",
-            ["transcription.url", "transcription.key"],
-            url,
-            &section.model,
-            &section.key,
-            config,
-        )
+        Self::new("the speech server", ["transcription.url", "transcription.key"], url, &section.model, &section.key)
     }
 
     pub(crate) fn for_summaries(config: &Config) -> Result<Option<Self>, ConfigError> {
@@ -65,7 +59,6 @@ impl ModelServer {
             &section.url,
             &section.model,
             &section.key,
-            config,
         )
     }
 
@@ -75,7 +68,6 @@ impl ModelServer {
         url: &str,
         model: &str,
         key: &Secret,
-        config: &Config,
     ) -> Result<Option<Self>, ConfigError> {
         if url.is_empty() {
             return Ok(None);
@@ -88,11 +80,9 @@ impl ModelServer {
         let path = url.path().trim_end_matches('/');
         let path = ROUTES.iter().find_map(|route| path.strip_suffix(route)).unwrap_or(path).to_owned();
         url.set_path(if path.is_empty() { "/v1" } else { &path });
-        // Only the operator writes this URL, and such servers rarely have TLS.
-        let rules = ReceiverRules { allow_http: true, ..config.webhooks.receiver_rules() };
-        rules
-            .check(&url)
-            .map_err(|_| invalid(setting, "its address is not public: add it to `webhooks.private_networks`"))?;
+        // Only the operator writes this URL, so it may have any address. Such servers rarely have TLS.
+        let everywhere = vec![Ipv4Net::default().into(), Ipv6Net::default().into()];
+        let rules = ReceiverRules { allow_http: true, private_networks: everywhere };
         let bearer = (!key.0.is_empty()).then(|| HeaderValue::try_from(format!("Bearer {}", key.0.trim())));
         let authorization =
             bearer.transpose().map_err(|_| invalid(key_setting, "it has a character that no API key has"))?;
@@ -123,9 +113,6 @@ impl ModelServer {
             .extend(content_type.map(HeaderValue::try_from).transpose()?.map(|value| (CONTENT_TYPE, value)));
         request.headers_mut().extend(self.authorization.clone().map(|value| (AUTHORIZATION, value)));
         self.client.send(request).await.map_err(|error| match error.to_string() {
-            cause if cause.contains("private_networks") => {
-                anyhow!("{} is not in `webhooks.private_networks`", self.name)
-            }
             cause if cause.contains("timed out") => {
                 anyhow!("{} is too slow: it has not answered in 10 minutes", self.name)
             }

@@ -46,7 +46,6 @@ impl Server {
             (TcpListener::bind("127.0.0.1:0").await.unwrap(), Arc::<Mutex<Vec<Bytes>>>::default());
         let (mut config, url, kept) =
             (Config::default(), format!("http://{}/v1/", listener.local_addr().unwrap()), Arc::clone(&requests));
-        config.webhooks.private_networks = vec!["127.0.0.1/32".parse().unwrap()];
         (config.transcription.enabled, config.transcription.url, config.summary.url) = (true, url.clone(), url);
         (config.transcription.key.0, config.summary.key.0) = ("sesame".to_owned(), "sesame".to_owned());
         let router = Router::new().fallback(async move |uri: Uri, headers: HeaderMap, body: Bytes| {

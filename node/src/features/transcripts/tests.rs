@@ -109,15 +109,13 @@ async fn a_phrase_that_the_server_refuses_does_not_hold_up_the_others() {
 }
 
 #[tokio::test]
-async fn a_server_in_a_private_network_needs_the_operators_permission() {
-    let mut server = Server::start(|_, _| says("Hello.")).await;
-    server.config.webhooks.private_networks.clear();
-    assert!(ModelServer::for_speech(&server.config).err().unwrap().to_string().contains("`webhooks.private_networks`"));
-    server.config.transcription.url = server.config.transcription.url.replace("127.0.0.1", "localhost");
-    let world = World::with_text_jobs(async |_| ()).await;
-    let cause = world.attempt(&transcriber(&world, &server)).await.unwrap();
-    assert_eq!(
-        (cause.as_str(), server.requests.lock().len()),
-        ("the speech server is not in `webhooks.private_networks`", 0)
-    );
+async fn a_server_in_a_private_network_needs_no_permission_that_tenants_would_share() {
+    for host in ["127.0.0.1", "localhost"] {
+        let mut server = Server::start(|_, _| says("Hello.")).await;
+        assert!(!server.config.webhooks.receiver_rules().allow([127, 0, 0, 1].into()));
+        server.config.transcription.url = server.config.transcription.url.replace("127.0.0.1", host);
+        let world = World::with_text_jobs(async |_| ()).await;
+        assert_eq!(world.attempt(&transcriber(&world, &server)).await, None);
+        assert!(!server.requests.lock().is_empty());
+    }
 }
