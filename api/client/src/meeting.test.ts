@@ -78,6 +78,13 @@ it('ends when another tab has taken over, even if the server says so in place of
   expect(joins()).toHaveLength(2);
 });
 
+it('ends when the date of a series has ended during an interruption', async () => {
+  await standsBy(2);
+  FakeSocket.refusal = 'MEETING_NOT_LIVE';
+  FakeSocket.all[0]?.reset();
+  await waitFor(() => expect(ended).toMatchObject([{ code: 'meeting_ended', rejoin: false }]));
+});
+
 it('joins again when the server closes a session that it takes for continued', async () => {
   await standsBy(2);
   FakeSocket.all[0]?.push({ type: 'closed', code: 'session_continued', message: '', rejoin: true });

@@ -442,6 +442,11 @@ export class Connection {
     const { code = '', message = '' } = error as Partial<PlenaryError>;
     const isReplaced = REPLACED_ERRORS.includes(code);
     if (isReplaced && this.#last.takeBack()) return true;
+    // A series is scheduled again once its date is over, and we have missed the news of that.
+    if (code === 'MEETING_NOT_LIVE' && this.#isLost()) {
+      this.end({ code: 'meeting_ended', message: 'the meeting has ended', rejoin: false });
+      return false;
+    }
     const isFinal = PERMANENT_ERRORS.includes(code) || this.#rejection?.rejoin === false;
     if (isReplaced || (isFinal && this.#isLost())) {
       this.end({ code: isReplaced ? 'session_replaced' : code, message, rejoin: false });
