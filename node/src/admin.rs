@@ -86,6 +86,8 @@ pub enum Request {
     GiveUp { meeting: MeetingId, with_files: bool },
     /// Lets retention continue after a jump of the clock. Returns [`Confirmed`].
     ConfirmTime,
+    /// Confirms that this restored cluster replaces the original. Returns [`TakenOver`].
+    TakeOver,
     /// Replaces this node's certificate. Returns [`Renewed`].
     Rotate,
     /// Returns a list of all members, with the keys that they present.
@@ -150,6 +152,13 @@ pub struct Leaving {
 pub struct Confirmed {
     /// `None` if no jump was waiting for that.
     pub confirmed: Option<Timestamp>,
+}
+
+/// The result of a takeover.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct TakenOver {
+    /// False if the cluster was not waiting for one.
+    pub taken_over: bool,
 }
 
 /// The new leader.

@@ -38,6 +38,7 @@ mod probes;
 mod providers;
 mod speech;
 mod streams;
+mod takeover;
 mod telephone;
 mod time_zones;
 mod turn;
@@ -138,6 +139,7 @@ impl Doctor {
         findings.extend(panics::check(&state, self.directory.time()));
         findings.extend(streams::check(state.streams()));
         findings.extend(jobs::check(&state, &self.config, self.directory.time()));
+        findings.extend(takeover::check(&state));
         findings.extend(api_keys::check(&state.suspended_keys()));
         findings.extend(platforms::check(state.platform_keys()));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };

@@ -79,8 +79,7 @@ impl Node {
         let mut starting = Starting::begin(&listener, &config)?;
         nat::advertise_media(&mut config).await;
         data_folder::prepare(&config.data_dir)?;
-        let (parts, state_at_start) =
-            Parts::assemble(config, inheritance, origin, http, tls_ports, &mut starting).await?;
+        let parts = Parts::assemble(config, inheritance, origin, http, tls_ports, &mut starting).await?;
 
         let mut tasks = Tasks::default();
         parts.start_certificates(&mut tasks);
@@ -92,7 +91,7 @@ impl Node {
         parts.start_certificate_orders(&mut tasks);
         parts.start_media(&mut tasks);
         parts.start_turn(&mut tasks);
-        let storage = parts.start_storage(&mut tasks, state_at_start)?;
+        let storage = parts.start_storage(&mut tasks)?;
         let archives = parts.start_archives(&mut tasks, &storage);
         parts.start_notifications(&mut tasks, &archives)?;
         parts.start_recorder(&mut tasks, &storage, &archives);

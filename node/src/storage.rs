@@ -4,7 +4,8 @@
 //! only need to agree on the directory's record.
 //!
 //! ```text
-//! write   client ─► this node ─► the disks of the object's nodes (copies, transfer), then the record, then the response
+//! write   client ─► announcement (uploads) ─► the disks of the object's nodes (copies, transfer) ─► record ─► response
+//! delete  a removed record, or an upload that got none ─► the directory's queue ─► all disks, or the bucket (deletions)
 //! read    client ◄─ this node ◄── its disk, or that of a node that has a copy
 //! repair  record ─► restore missing copies, delete surplus ones (replicator); compare disk and records (sweep)
 //! verify  each block that is read (verifier), and slowly all copies (scrub) ─► findings ─► repair
@@ -19,6 +20,7 @@ mod backend;
 mod bucket;
 mod checksums;
 mod copies;
+mod deletions;
 mod duties;
 mod findings;
 mod inspection;
@@ -39,6 +41,7 @@ mod sweep;
 mod tests;
 mod throttle;
 mod transfer;
+mod uploads;
 mod verifier;
 mod writing;
 
@@ -54,12 +57,14 @@ use plenary_api::ports::storage::{Content, StorageError};
 use plenary_api::transfers::Transfers;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{NodeId, ObjectId, ObjectPlace, StoredObject};
+use plenary_directory::state::State;
 use uuid::Uuid;
 
 use self::bucket::unavailable;
 use self::findings::Findings;
 use self::jobs::Jobs;
 use self::summary::Summary;
+use self::uploads::Writes;
 use self::verifier::Verifier;
 pub(crate) use backend::{Backend, check_room, check_room_in_reserve};
 pub(crate) use bucket::{Clients as BucketClients, describe};
@@ -85,6 +90,8 @@ pub(crate) struct Timing {
     pub(crate) sweep: Duration,
     /// How often the scrub begins a pass, unless the previous one takes longer.
     pub(crate) scrub: Duration,
+    /// How long an object may be without a record after its write has ended.
+    pub(crate) upload: Duration,
 }
 
 impl Default for Timing {
@@ -95,6 +102,7 @@ impl Default for Timing {
             check: Duration::from_mins(1),
             sweep: Duration::from_hours(1),
             scrub: Duration::from_hours(7 * 24),
+            upload: Duration::from_secs(30),
         }
     }
 }
@@ -115,6 +123,7 @@ pub(crate) struct ObjectStorage {
     transfers: Transfers,
     findings: Arc<Findings>,
     jobs: Arc<Jobs>,
+    writes: Arc<Writes>,
 }
 
 impl ObjectStorage {
@@ -139,6 +148,7 @@ impl ObjectStorage {
             transfers,
             findings: Arc::default(),
             jobs: Arc::default(),
+            writes: Arc::default(),
         }
     }
 
@@ -188,7 +198,9 @@ impl ObjectStorage {
 impl plenary_api::ports::storage::Storage for ObjectStorage {
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         async move {
-            let stored = self.write_object(ObjectId::from_uuid(Uuid::now_v7()), content, size).await?;
+            let id = ObjectId::from_uuid(Uuid::now_v7());
+            let _running = self.begin_upload(id).await?;
+            let stored = self.write_object(id, content, size).await?;
             metrics::counter!("plenary_storage_written_bytes_total").increment(stored.size);
             Ok(stored)
         }
@@ -203,4 +215,9 @@ impl plenary_api::ports::storage::Storage for ObjectStorage {
 /// The folder with this node's objects. It is a subfolder of `parent`, since the root of a disk can hold other files.
 pub(crate) fn folder(parent: &Path) -> PathBuf {
     parent.join("objects")
+}
+
+/// The folder with a cluster's objects in a bucket.
+pub(crate) fn bucket_folder(state: &State, cluster: Uuid) -> String {
+    state.bucket_folder().map_or_else(|| cluster.to_string(), str::to_owned)
 }

@@ -143,6 +143,7 @@ def main():
             node.settings = SETTINGS
             node.start()
             node.until_ready()
+            node.command("cluster", "take-over")
             verify("restored", [node], applications)
     return 0
 

@@ -216,6 +216,7 @@ async fn everything_acknowledged_before_a_backup_survives_the_loss_of_all_nodes(
     run(&["backup", "verify", &place, "--json"]).await?.json()?;
     run(&["restore", &place, "--config", &config_of(&cluster, 1)]).await?.expect(0, "erasures made since")?;
     cluster.restart(1).await?;
+    ensure!(cluster.node(1).command(&["cluster", "take-over"]).await?.contains("has taken over"));
     let (host, anybody) = (cluster.host(1)?, cluster.node(1).rest()?);
     for post in &posts {
         post.check(&host).await?;

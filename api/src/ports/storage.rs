@@ -41,7 +41,7 @@ pub fn is_permanent(error: &str) -> bool {
 /// The storage of the cluster.
 pub trait Storage: Send + Sync + 'static {
     /// Stores content with enough replicas to survive the loss of a node. `size` is its length in bytes, if known. The
-    /// object is garbage-collected unless a record in the directory refers to it soon afterwards.
+    /// object is deleted unless a command records it within half a minute. That command must be in `Command::new_objects`.
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>>;
 
     /// Reads a range of an object. Fails over to another replica if necessary.

@@ -184,6 +184,8 @@ use idempotency::CompletedRequest;
 pub use idempotency::REQUESTS_CAP;
 use index::Index;
 pub use jobs::{Backlog, Backoff, Bar, JOBS_PER_COMMAND, Job, JobCommand, JobRecord, Queue};
+pub use objects::deletions::{BUCKET_DELETION_JOB, BUCKET_SWEEP_JOB};
+pub use objects::uploads::Upload;
 pub use objects::{OBJECT_COPIES, OBJECTS_MAX, ObjectCommand, RECORDED_OBJECTS_MAX, StorageUse};
 pub use panics::Panics;
 pub use pending_resume::PendingResume;
@@ -446,6 +448,20 @@ macro_rules! for_each_table {
             140 since 6: jobs: Table<crate::state::jobs::JobKey, crate::state::JobRecord> => kept,
             /// The nodes that are or recently were barred, by the number of the queue.
             141 since 6: bars: Table<(u32, NodeId), crate::state::Bar> => kept,
+            /// The objects that are announced and have no record yet.
+            142 since 7: uploads: Table<crate::model::ObjectId, crate::state::Upload> => kept,
+            /// At most one row.
+            143 since 7: upload_marks: Table<u32, crate::state::objects::uploads::UploadMarks> => kept,
+            /// When each deletion from the bucket was queued, by its rank.
+            144 since 7: bucket_deletions: Table<(u32, crate::model::ObjectId), Timestamp> => kept,
+            /// The deletions from the disks, by the log index at which they were queued.
+            145 since 7: disk_deletions: Table<(u64, crate::model::ObjectId), crate::state::objects::deletions::DiskDeletion> => kept,
+            /// The log index up to which each node has done the `disk_deletions`.
+            146 since 7: disk_progress: Table<NodeId, u64> => kept,
+            /// See [`State::sweep_request`].
+            147 since 7: sweeps: Table<Option<NodeId>, crate::state::objects::deletions::SweepRequest> => kept,
+            /// At most one row; see [`State::separate`].
+            148 since 7: separations: Table<u32, Arc<crate::state::objects::takeover::Separation>> => kept,
             /// The time of the upgrade to cluster version 6, by its log index; see [`State::over_since`]. The last row counts.
             150 since 6: retention_starts: Table<u64, Timestamp> => kept,
             /// The times that meetings have spent backstage, by the log index of their start.

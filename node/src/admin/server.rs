@@ -13,7 +13,7 @@ use plenary_api::ports::media::Media;
 use plenary_cluster::raft::RaftNode;
 use plenary_directory::directory::{Directory, ProposeError};
 use plenary_directory::model::{Author, NodeId, TenantId, Timestamp};
-use plenary_directory::state::{AccountCommand, Command, Rejection};
+use plenary_directory::state::{AccountCommand, Command, ObjectCommand, Rejection};
 use serde::Serialize;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     Confirmed, Drained, Failure, Invited, Leader, Leaving, Minted, NodeLoad, REQUEST_TIMEOUT, Removed, Renewed,
-    Request, Status, Worker, WrongClock, warnings,
+    Request, Status, TakenOver, Worker, WrongClock, warnings,
 };
 use crate::certificates::{self, Certificates};
 use crate::data_folder;
@@ -162,6 +162,7 @@ impl AdminServer {
                 json(storage.give_up(meeting, with_files, self.operator()?).await.map_err(|error| error.to_string())?)
             }
             Request::ConfirmTime => json(self.confirm_time().await?),
+            Request::TakeOver => json(self.take_over().await?),
             Request::Leave => json(Leaving { waits_for: departure::try_to_leave(&self.directory).await? }),
             Request::People { node } => json(self.people_on(node)),
             Request::Explain { meeting } => json(
@@ -226,6 +227,15 @@ impl AdminServer {
         let proposed =
             self.directory.propose_for(Some(Arc::new(self.operator()?)), None, Command::ConfirmTime { time });
         proposed.await.map(|_| Confirmed { confirmed: Some(time) }).map_err(|error| error.to_string())
+    }
+
+    async fn take_over(&self) -> Result<TakenOver, String> {
+        let taken_over = self.directory.read_linearizable().await.map_err(|error| error.to_string())?.awaits_takeover();
+        if taken_over {
+            let (author, command) = (Arc::new(self.operator()?), Command::Object(ObjectCommand::TakeOver));
+            self.directory.propose_for(Some(author), None, command).await.map_err(|error| error.to_string())?;
+        }
+        Ok(TakenOver { taken_over })
     }
 
     async fn drain(&self, node: NodeId, command: Command) -> Result<Drained, String> {

@@ -13,7 +13,9 @@ use super::folder::Folder;
 use super::recover::Recover;
 use super::replace_keys::ReplaceKeys;
 use super::{is_confirmed, print_warning, say, span};
-use crate::admin::{self, Confirmed, Leader, Minted, NodeWarning, Removed, Renewed, Request, Status, WarningKind};
+use crate::admin::{
+    self, Confirmed, Leader, Minted, NodeWarning, Removed, Renewed, Request, Status, TakenOver, WarningKind,
+};
 use crate::membership::identity;
 use crate::storage::Survey;
 
@@ -56,6 +58,9 @@ enum Question {
     },
     /// Confirm that the clock is right after it has jumped by more than a week, so that retention continues.
     ConfirmTime,
+    /// Confirm that this restored cluster replaces the original, whose nodes are stopped for good. It then sends emails
+    /// and webhook events, and deletes the original's files.
+    TakeOver,
     /// Transfer leadership to another voter.
     TransferLeader {
         /// Id of the new leader. Default: any voter that is up to date.
@@ -85,6 +90,14 @@ impl Cluster {
             Question::ConfirmTime => self.ask(&Request::ConfirmTime, |done: &Confirmed| match done.confirmed {
                 Some(time) => format!("confirmed that it is {time}; retention continues"),
                 None => "the clock has not jumped, so there is nothing to confirm".to_owned(),
+            }),
+            Question::TakeOver => self.ask(&Request::TakeOver, |done: &TakenOver| {
+                let text = if done.taken_over {
+                    "this cluster has taken over: it sends emails and webhook events, and deletes the original's files"
+                } else {
+                    "this cluster is not waiting for a takeover"
+                };
+                text.to_owned()
             }),
             Question::TransferLeader { to } => self.ask(&Request::TransferLeader { to: *to }, |done: &Leader| {
                 format!("node {} is the leader", done.leader)

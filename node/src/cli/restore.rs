@@ -8,7 +8,7 @@ use clap::Args;
 use super::print_warning;
 use super::repository::{RepositoryOptions, run, with_faults};
 use crate::backup::manifest::Name;
-use crate::backup::restore::{OnMissing, restore};
+use crate::backup::restore::{OnMissing, Takeover, restore};
 use crate::config::Config;
 
 /// Restore a backup into an empty data folder.
@@ -28,6 +28,9 @@ pub(super) struct Restore {
     /// Restore even if objects of the backup are damaged or missing. Their content is then lost.
     #[arg(long)]
     allow_missing: bool,
+    /// Confirm now that the original cluster is stopped for good, as `plenary cluster take-over` does later.
+    #[arg(long)]
+    take_over: bool,
 }
 
 impl Restore {
@@ -39,11 +42,14 @@ impl Restore {
         }
         let options = &self.repository;
         let on_missing = if self.allow_missing { OnMissing::Continue } else { OnMissing::Refuse };
+        let takeover = if self.take_over { Takeover::Confirmed } else { Takeover::Awaited };
         let restored = run(async {
             let repository = options.open().await?;
             let name = repository.select(self.backup).await?;
             options
-                .with_progress(async |progress| restore(&repository, name, &config, on_missing, progress).await)
+                .with_progress(async |progress| {
+                    restore(&repository, name, &config, on_missing, takeover, progress).await
+                })
                 .await
         })?;
         let (name, time, total) = (restored.name, restored.time, restored.total);
@@ -54,12 +60,23 @@ impl Restore {
                 with_faults(&format!("backup {name} is damaged or incomplete"), &restored.faults)
             );
         };
-        let lines = [
+        let mut lines = vec![
             format!("Restored backup {name} with {total} to {}, as node {node}.", config.data_dir.display()),
             "Start this node without --init and --join. Then add the other nodes with `plenary token` and --join."
                 .to_owned(),
-            "Keep the nodes of the old cluster stopped. To reuse one, join it with --replace-data.".to_owned(),
+            match takeover {
+                Takeover::Awaited => {
+                    "Until you run `plenary cluster take-over`, it sends no emails or webhook events, and deletes none of \
+                     the original's files. Stop the original for good before that, and never run it in a rehearsal."
+                }
+                Takeover::Confirmed => "Keep the nodes of the original cluster stopped.",
+            }
+            .to_owned(),
+            "To reuse a node of the original, join it with --replace-data.".to_owned(),
         ];
+        lines.extend(
+            restored.bucket_folder.iter().map(|folder| format!("The files are in the bucket's folder {folder}.")),
+        );
         options.report(&restored, &lines)?;
         print_warning(&format!(
             "erasures made since {time} are undone, and so are deletions, password changes, revoked API keys and \

@@ -56,6 +56,7 @@ const fn affected(queue: Queue) -> &'static str {
         Queue::Joining => "nobody yet, but these meetings stay in memory",
         Queue::Archives => "meetings stay in memory, and erasures and retention wait",
         Queue::Audit => "the audit trail drops entries once 38 archives are waiting",
+        Queue::Deletions => "erased and deleted data is still stored",
         Queue::Callbacks => "learning platforms don't learn of ended meetings and their recordings",
         Queue::Webhooks => "applications get their events late or not at all",
         Queue::Mail => "invitations and reminders arrive late or not at all",

@@ -139,7 +139,6 @@ impl Archiver {
         metrics::gauge!("plenary_history_segments").set(state.segment_count() as f64);
         metrics::gauge!("plenary_history_series_to_migrate").set(state.series_to_migrate().count() as f64);
         metrics::gauge!("plenary_history_meetings_to_pack").set(state.meetings_to_pack().count() as f64);
-        metrics::gauge!("plenary_history_pending_erasures").set(state.deferred_work_count() as f64);
     }
 
     /// Restores meetings, which carries out their deferred erasures and lets their files and recordings expire. Returns

@@ -265,7 +265,7 @@ impl Mailer {
 
     /// Returns an email that is due now, or else the time to wait.
     fn is_due<'s>(&self, state: &'s State) -> Result<&'s Mail, Duration> {
-        let (until, mail) = state.next_mail().ok_or(REMINDER_INTERVAL)?;
+        let (until, mail) = state.next_mail().filter(|_| !state.awaits_takeover()).ok_or(REMINDER_INTERVAL)?;
         let until = self.current_pause(state).map_or(until, |pause| until.max(pause.until));
         match until.millis_since(self.clock.now()) {
             0 => Ok(mail),

@@ -176,7 +176,7 @@ impl WebhookSender {
             }
             !early.is_zero()
         };
-        for webhook in state.awaited_webhooks().filter(|one| one.disabled.is_none()) {
+        for webhook in state.awaited_webhooks().filter(|one| one.disabled.is_none() && !state.awaits_takeover()) {
             if is_early(webhook.paused_until) {
                 continue;
             }

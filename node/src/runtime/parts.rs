@@ -14,7 +14,6 @@ use plenary_cluster::raft::{Options, RaftNode};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::NodeId;
-use plenary_directory::state::State;
 
 use super::listeners::check_addresses;
 use super::peer_requests::PeerRequests;
@@ -66,7 +65,7 @@ pub(super) struct Parts {
 }
 
 impl Parts {
-    /// Creates the parts. Also returns the replicated state as it was on disk, before this node caught up.
+    /// Creates the parts.
     pub(super) async fn assemble(
         config: Config,
         inheritance: Inheritance,
@@ -74,7 +73,7 @@ impl Parts {
         http: Listener,
         tls_ports: Option<Ports>,
         starting: &mut Starting,
-    ) -> anyhow::Result<(Self, Arc<State>)> {
+    ) -> anyhow::Result<Self> {
         let roster = Roster::default();
         let book = Arc::clone(roster.addresses());
         let (control, announced) = check_addresses(&config, &origin, &book.resolver).await?;
@@ -94,7 +93,6 @@ impl Parts {
         let control_link = Arc::new(control_threads.run(bind)?);
         book.keep_in(&config.data_dir);
         let raft = start_raft(&config, id, announced, &control_link, &control_threads).await?;
-        let state_at_start = raft.read_local();
         let connectivity = Arc::new(Connectivity::new(Arc::clone(&raft), Arc::clone(&control_link)));
         starting.explain(Arc::clone(&connectivity));
         // Certificates are checked against the cluster's time, because this machine's clock may be wrong.
@@ -152,7 +150,7 @@ impl Parts {
         let others = OtherNodes { node: id, directory: Arc::clone(&raft) as _, rpc: Arc::clone(&control_link) as _ };
         let media = Arc::new(MediaAdapter::new(others, &workers, &config.media));
         peer_requests.media.get_or_init(|| Arc::clone(&media));
-        let parts = Self {
+        Ok(Self {
             config,
             certificates,
             gateway,
@@ -170,8 +168,7 @@ impl Parts {
             memory: MemoryStatus::default(),
             transfers: Transfers::default(),
             metrics,
-        };
-        Ok((parts, state_at_start))
+        })
     }
 
     pub(super) fn id(&self) -> NodeId {

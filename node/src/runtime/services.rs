@@ -11,7 +11,6 @@ use plenary_api::{Archives, Server};
 use plenary_cluster::raft::Registration;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::versions::FORMAT;
-use plenary_directory::state::State;
 
 use super::parts::Parts;
 use super::tasks::Tasks;
@@ -244,12 +243,12 @@ impl Parts {
     }
 
     /// Opens the object storage and starts replication.
-    pub(super) fn start_storage(&self, tasks: &mut Tasks, state_at_start: Arc<State>) -> anyhow::Result<ObjectStorage> {
+    pub(super) fn start_storage(&self, tasks: &mut Tasks) -> anyhow::Result<ObjectStorage> {
         let (config, parent) = (&self.config.storage, self.config.storage_parent());
         data_folder::make_writable(parent).map_err(|problem| anyhow::anyhow!("`storage.folder`: {problem}"))?;
         let disk = Backend::on_disk(&storage::folder(parent)).context("`storage.folder`")?;
-        let bucket =
-            (!config.bucket.name.is_empty()).then(|| Backend::in_bucket(&config.bucket, self.identity.cluster()));
+        let folder = storage::bucket_folder(&self.raft.read_local(), self.identity.cluster());
+        let bucket = (!config.bucket.name.is_empty()).then(|| Backend::in_bucket(&config.bucket, folder));
         let bucket = bucket.transpose().context("`storage.bucket`")?;
         let peers = self.peer_streams(StreamKind::Object);
         let storage = ObjectStorage::new(
@@ -264,7 +263,7 @@ impl Parts {
         self.peer_requests.storage.get_or_init(|| storage.clone());
         let rates = storage::Rates { copy: config.copy_bytes_per_second(), scrub: config.scrub_bytes_per_second() };
         let replicator = Replicator::new(storage.clone(), rates, storage::Timing::default());
-        tasks.spawn("replicator", |cancelled| async move { replicator.run(state_at_start, cancelled).await });
+        tasks.spawn("replicator", |cancelled| async move { replicator.run(cancelled).await });
         Ok(storage)
     }
 

@@ -146,11 +146,18 @@ impl Backend {
     }
 
     /// Uses a bucket of S3 or an S3-compatible service. Nothing is sent yet.
-    pub(crate) fn in_bucket(config: &Bucket, cluster: impl ToString) -> anyhow::Result<Self> {
-        // Several clusters can share a bucket, because each uses its own prefix.
+    pub(crate) fn in_bucket(config: &Bucket, folder: impl ToString) -> anyhow::Result<Self> {
+        // Several clusters can share a bucket, because each uses its own folder.
         let prefix = Key::from_iter(config.prefix.split('/').filter(|part| !part.is_empty()));
-        let prefix = prefix.join(cluster.to_string());
+        let prefix = prefix.join(folder.to_string());
         Ok(Self::with_clients(Clients::new(config)?, prefix))
+    }
+
+    /// Another cluster's folder in the same bucket.
+    pub(crate) fn sibling(&self, folder: &str) -> Self {
+        let mut parts: Vec<_> = self.prefix.parts().collect();
+        parts.pop();
+        Self { prefix: Key::from_iter(parts).join(folder), ..self.clone() }
     }
 
     pub(super) fn with_clients(Clients { uploads, requests }: Clients, prefix: Key) -> Self {

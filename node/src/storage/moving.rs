@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::backend::{Backend, Fault};
 use super::jobs::Amount;
 use super::records::{self, Task};
-use super::replicator::{MAX_CONCURRENT_COPIES, Replicator, delete};
+use super::replicator::{MAX_CONCURRENT_COPIES, Replicator};
 use super::transfer;
 use super::verifier::Verifier;
 use super::writing::{RewriteError, rewrite};
@@ -27,6 +27,12 @@ fn is_on_disks(object: &StoredObject) -> bool {
 
 fn bucket_failed(fault: Fault) -> String {
     format!("`storage.bucket` has failed: {fault}; run the command again to continue")
+}
+
+async fn delete(bucket: &Backend, object: ObjectId) {
+    if let Err(fault) = bucket.delete(object).await {
+        tracing::warn!(%object, %fault, "could not delete a stored object; the sweep tries again");
+    }
 }
 
 impl Replicator {
@@ -106,7 +112,7 @@ impl Replicator {
         }
         match bucket.verify(object.id, (&object).into(), None).await {
             Ok(_) => {}
-            // The leader also deletes from the bucket when a file on the disks is deleted.
+            // The nodes also delete from the bucket when a file on the disks is deleted.
             Err(_) if current().is_none() => return Ok(true),
             Err(Fault::Damaged { .. }) => {
                 return Err(bucket_failed(Fault::failed(format!("it has changed the content of {}", object.id))));

@@ -104,7 +104,7 @@ impl Replicator {
         let mut nodes = storage.sources(object.place.nodes());
         nodes.sort_by_key(|node| *node == storage.node);
         let content = storage.read_from(&nodes, object.clone(), 0..object.size).await?;
-        rewrite(&storage.disk.backend, object, content, &self.throttle).await?;
+        self.receive(task, rewrite(&storage.disk.backend, object, content, &self.throttle)).await.transpose()?;
         // The object may have been deleted during the repair. If so, delete the new copy too.
         self.delete_unneeded(task).await;
         Ok(())

@@ -8,19 +8,18 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use futures_util::{FutureExt, StreamExt, stream};
-use plenary_directory::changes::Topic;
 use plenary_directory::directory::ProposeError;
-use plenary_directory::model::{FileId, MeetingId, NodeId, NodeStatus, ObjectId, StoredObject};
-use plenary_directory::state::{Command, Event, EventKind, ObjectCommand, State};
+use plenary_directory::model::{NodeId, NodeStatus, ObjectId, StoredObject};
+use plenary_directory::state::{Command, ObjectCommand, State};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::backend::{Backend, Fault};
+use super::backend::Fault;
 use super::duties::{Backlog, Duties, Situation, lacks_copies};
 use super::inventory::{Counts, Inventory};
 use super::jobs::Job;
-use super::records::{Task, compute};
+use super::records::{RecordKey, Task, compute};
 use super::throttle::Throttle;
 use super::{ObjectStorage, Timing};
 use crate::ticks;
@@ -113,15 +112,17 @@ impl Replicator {
         Self { storage, throttle, scrub_throttle, timing, arriving: Mutex::default(), damaged: Mutex::default(), looks }
     }
 
-    /// Runs until cancelled. `seen` is this node's state at startup, before it caught up. Comparing with it finds the
-    /// objects that were deleted while the node was down.
-    pub(crate) async fn run(self, seen: Arc<State>, cancelled: CancellationToken) {
+    /// Runs until cancelled.
+    pub(crate) async fn run(self, cancelled: CancellationToken) {
         let work = join_all([
-            self.delete_removed(seen).boxed(),
+            self.delete_from_disk().boxed(),
+            self.delete_from_bucket().boxed(),
+            self.abandon_uploads().boxed(),
             self.replicate().boxed(),
             self.record_missing().boxed(),
             self.repair_damaged().boxed(),
-            self.sweep().boxed(),
+            self.sweep(Some(self.storage.node)).boxed(),
+            self.sweep(None).boxed(),
             self.scrub().boxed(),
             self.run_jobs().boxed(),
             self.count().boxed(),
@@ -147,71 +148,46 @@ impl Replicator {
         let no_bucket = "this node has no bucket: configure `storage.bucket` on all nodes, and restart them";
         let bucket = self.storage.bucket.as_ref().ok_or(no_bucket)?;
         match job {
-            Job::Move => return self.move_to_bucket(bucket).await,
-            Job::CountOrphans => self.count_kept_orphans(&bucket.backend).await.map(drop),
-            Job::DeleteOrphans => self.delete_kept_orphans(&bucket.backend).await,
-        }
-        .map_err(|error| error.to_string())
-    }
-
-    /// Deletes objects as soon as the directory does, starting with the changes since the state `seen`.
-    async fn delete_removed(&self, mut seen: Arc<State>) {
-        let directory = &self.storage.directory;
-        let mut ticks = ticks::interval(self.timing.tick);
-        loop {
-            ticks.tick().await;
-            let state = directory.read_local();
-            if Arc::ptr_eq(&state, &seen) {
-                continue;
+            Job::Move => self.move_to_bucket(bucket).await,
+            Job::CountOrphans | Job::DeleteOrphans => {
+                self.handle_kept_orphans(&bucket.backend, job).await.map_err(|error| error.to_string())
             }
-            // Only the leader deletes from the bucket.
-            let bucket = self.storage.bucket.as_ref().filter(|_| self.is_leader()).map(|bucket| &bucket.backend);
-            let (now, before) = (Arc::clone(&state), Arc::clone(&seen));
-            let is_same = Topic::Objects.is_unchanged(&before, &now);
-            let changed = if is_same { Vec::new() } else { compute(move || changed_records(&now, &before)).await };
-            let new = state.events_since(seen.revision()).into_iter().flatten().filter_map(deleted_object);
-            let unseen: Vec<(MeetingId, FileId, ObjectId)> = new.collect();
-            for task in changed.iter().filter(|task| task.object.place.nodes().contains(&self.storage.node)) {
-                self.delete_unneeded(task).await;
-            }
-            // The bucket can also have an object that was last seen on the disks, because a move had begun.
-            if let Some(bucket) = bucket {
-                for task in changed.iter().filter(|task| !is_listed(&state, task)) {
-                    delete(bucket, task.object.id).await;
-                }
-            }
-            for (meeting, file, object) in unseen {
-                self.delete_copy(meeting, file, object, |_, _| false).await;
-                if let Some(bucket) = bucket {
-                    delete(bucket, object).await;
-                }
-            }
-            seen = state;
         }
     }
 
     /// Deletes the copy on this node if the directory does not list it and enough other copies exist.
-    pub(super) async fn delete_unneeded(&self, task: &Task) {
-        let max_copies = self.storage.max_copies;
-        self.delete_copy(task.meeting, task.file, task.object.id, |state, now| lacks_copies(state, now, max_copies))
-            .await;
+    pub(super) async fn delete_unneeded(&self, Task { meeting, file, object }: &Task) {
+        if let Err(fault) = self.delete_copy(object.id, Some((*meeting, *file))).await {
+            tracing::warn!(object = %object.id, %fault, "could not delete a copy; the next sweep tries again");
+        }
     }
 
-    async fn delete_copy(
-        &self,
-        meeting: MeetingId,
-        file: FileId,
-        object: ObjectId,
-        is_useful: impl FnOnce(&State, &StoredObject) -> bool,
-    ) {
+    /// Deletes the copy on this node, unless the `record` still needs it. Returns false if that has to wait.
+    pub(super) async fn delete_copy(&self, object: ObjectId, record: Option<RecordKey>) -> Result<bool, Fault> {
         // Hold the lock until the copy is deleted, so that it can't be recreated meanwhile.
         let arriving = self.arriving.lock().await;
-        let state = self.storage.directory.read_local();
-        let now = state.object(meeting, file).filter(|now| now.id == object);
-        let is_kept = now.is_some_and(|now| now.place.nodes().contains(&self.storage.node) || is_useful(&state, now));
-        if !is_kept && !arriving.contains(&object) {
-            delete(&self.storage.disk.backend, object).await;
+        let (state, node) = (self.storage.directory.read_local(), self.storage.node);
+        let now = record.and_then(|(meeting, file)| state.object(meeting, file)).filter(|now| now.id == object);
+        if now
+            .is_some_and(|now| now.place.nodes().contains(&node) || lacks_copies(&state, now, self.storage.max_copies))
+        {
+            return Ok(true);
         }
+        if arriving.contains(&object) || state.shares_disk(node) {
+            return Ok(false);
+        }
+        self.storage.disk.backend.delete(object).await.map(|()| true)
+    }
+
+    /// Writes a copy to this node, during which its deletion waits. Returns `None` if the object is deleted already.
+    pub(super) async fn receive<T>(&self, task: &Task, write: impl Future<Output = T>) -> Option<T> {
+        let id = task.object.id;
+        self.arriving.lock().await.insert(id);
+        let is_recorded =
+            self.storage.directory.read_local().object(task.meeting, task.file).is_some_and(|now| now.id == id);
+        let written = if is_recorded { Some(write.await) } else { None };
+        self.arriving.lock().await.remove(&id);
+        written
     }
 
     pub(super) fn is_leader(&self) -> bool {
@@ -305,10 +281,7 @@ impl Replicator {
         if is_full.load(Ordering::Relaxed) {
             return false;
         }
-        self.arriving.lock().await.insert(id);
-        let copied = self.copy_here(&task).await;
-        self.arriving.lock().await.remove(&id);
-        let Err(fault) = copied else {
+        let Some(Err(fault)) = self.receive(&task, self.copy_here(&task)).await else {
             // The object may have been deleted during the copy. If so, delete the new copy too.
             self.delete_unneeded(&task).await;
             return true;
@@ -365,7 +338,6 @@ impl Replicator {
         }
         let (object, node) = (object.id, self.storage.node);
         let released = self.propose(ObjectCommand::RemoveCopy { meeting, file, object, node, is_lost: false }).await;
-        // `delete_removed` misses a copy that was made and released between two of its states.
         self.delete_unneeded(&task).await;
         released == Ok(true)
     }
@@ -393,29 +365,5 @@ impl Replicator {
                 Err(Fault::failed(error))
             }
         }
-    }
-}
-
-/// The old records of the objects that were changed or deleted. Equal records are skipped, since a state that came from
-/// a snapshot shares none of its records with the state before it.
-fn changed_records(state: &State, before: &State) -> Vec<Task> {
-    let changed = state.objects_changed_since(before);
-    changed.filter(|(meeting, file, old)| state.object(*meeting, *file) != Some(*old)).map(Task::from).collect()
-}
-
-/// The object that a `NewObjectDeleted` event names. This node may never have seen the object's record.
-fn deleted_object(event: &Event) -> Option<(MeetingId, FileId, ObjectId)> {
-    let EventKind::NewObjectDeleted { meeting, file, object } = event.kind else { return None };
-    Some((meeting, file, object))
-}
-
-/// Whether the directory still has the object of a task.
-fn is_listed(state: &State, task: &Task) -> bool {
-    state.object(task.meeting, task.file).is_some_and(|now| now.id == task.object.id)
-}
-
-pub(super) async fn delete(backend: &Backend, object: ObjectId) {
-    if let Err(fault) = backend.delete(object).await {
-        tracing::warn!(%object, %fault, "could not delete a stored object; trying again later");
     }
 }

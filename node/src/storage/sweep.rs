@@ -1,5 +1,6 @@
-//! Periodically compares the stored objects with the directory. This finds orphans left by a node that stopped or
-//! failed, objects that have disappeared from a disk, and objects on a disk that was mounted again.
+//! Compares the stored objects with the directory, periodically and on its request. This finds the orphans of older
+//! releases, the deletions that a node missed while it was down, objects that have disappeared from a disk, and objects
+//! on a disk that was mounted again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,21 +9,24 @@ use futures_util::TryStreamExt;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::ReadError;
 use plenary_directory::model::{NodeId, ObjectId, Timestamp};
-use plenary_directory::state::{ObjectCommand, State};
-use tokio::time::sleep;
+use plenary_directory::state::{BUCKET_SWEEP_JOB, ObjectCommand, State};
+use tokio::time::Instant;
 
-use super::backend::{Fault, Listed};
+use super::backend::{Backend, Fault, Listed};
 use super::duties::lacks_copies;
-use super::jobs::Amount;
 use super::orphans::KEPT_METRIC;
 use super::records::{self, Task};
-use super::replicator::{Replicator, delete};
+use super::replicator::Replicator;
+use crate::ticks;
 
-/// Objects without a record are deleted at this age. Younger objects may be about to get a record.
+/// A periodic sweep deletes orphans at this age. Before cluster version 7, younger ones may be about to get a record.
 const ORPHAN_AGE_MS: i64 = 3_600_000;
 
 /// The age at which orphans are deleted from a bucket, where large uploads take longer.
 const BUCKET_ORPHAN_AGE_MS: i64 = 24 * 3_600_000;
+
+/// A requested sweep deletes orphans of any age.
+const ANY_AGE: Timestamp = Timestamp::from_millis(i64::MAX);
 
 /// Why a sweep could not run.
 #[derive(Debug, thiserror::Error)]
@@ -59,46 +63,55 @@ impl Unknown {
 }
 
 impl Replicator {
-    /// Sweeps at regular intervals.
-    pub(super) async fn sweep(&self) {
-        let disk = self.storage.disk.backend.clone();
-        if let Err(error) = records::compute(move || disk.remove_parts()).await {
-            tracing::warn!(%error, "could not delete the unfinished files of an earlier process");
-        }
-        let mut reported = Amount::default();
+    /// Sweeps this node's disk, or with `None` the bucket while this node is the leader.
+    pub(super) async fn sweep(&self, place: Option<NodeId>) {
+        let (mut next, mut attempted) = (Instant::now(), None);
         loop {
-            let swept = async {
-                self.sweep_disk().await?;
-                match self.storage.bucket.as_ref().filter(|_| self.is_leader()) {
-                    Some(bucket) => self.sweep_bucket(&bucket.backend, self.time_before(BUCKET_ORPHAN_AGE_MS)).await,
-                    None => Ok(Amount::default()),
-                }
-            };
-            let pause = match swept.await {
-                Ok(kept) => {
-                    metrics::gauge!(KEPT_METRIC).set(kept.objects as f64);
-                    if std::mem::replace(&mut reported, kept) != kept && kept.objects > 0 {
-                        tracing::warn!(
-                            files = kept.objects,
-                            bytes = kept.bytes,
-                            "the bucket has files that the restored backup does not know; they are kept until you run \
-                             `plenary storage orphans --delete`"
-                        );
+            let request = self.storage.directory.read_local().sweep_request(place);
+            if place.is_none() && !self.is_leader() {
+                metrics::gauge!(KEPT_METRIC).set(0.0);
+            } else if Instant::now() >= next || request.is_some() && request != attempted {
+                let pause = match self.sweep_once(place, request).await {
+                    Ok(()) => self.timing.sweep,
+                    // Retry sooner if the directory is unavailable, for example while the cluster is starting.
+                    Err(SweepError::Directory(_)) => self.timing.absence,
+                    Err(SweepError::Storage(fault)) => {
+                        tracing::warn!(%fault, "the stored files can't be swept; trying again later");
+                        if place.is_none() && request.is_some() {
+                            self.postpone(
+                                BUCKET_SWEEP_JOB,
+                                "the bucket can't be swept (the log of the leader says why)",
+                            )
+                            .await;
+                        }
+                        if request.is_some() { self.timing.absence } else { self.timing.sweep }
                     }
-                    self.timing.sweep
-                }
-                // Retry sooner if the directory is unavailable, for example while the cluster is starting.
-                Err(SweepError::Directory(_)) => self.timing.check,
-                Err(SweepError::Storage(fault)) => {
-                    tracing::warn!(%fault, "the stored files can't be listed; trying again later");
-                    self.timing.sweep
-                }
-            };
-            sleep(pause).await;
+                };
+                (next, attempted) = (Instant::now() + pause, request);
+            }
+            ticks::next(self.timing.tick).await;
         }
     }
 
-    async fn sweep_disk(&self) -> Result<(), SweepError> {
+    async fn sweep_once(&self, place: Option<NodeId>, request: Option<u64>) -> Result<(), SweepError> {
+        let oldest = |age: i64| if request.is_some() { ANY_AGE } else { self.time_before(age) };
+        let is_complete = match (place, &self.storage.bucket) {
+            (Some(_), _) => self.sweep_disk(oldest(ORPHAN_AGE_MS)).await?,
+            (None, Some(bucket)) => {
+                let kept = self.sweep_bucket(&bucket.backend, oldest(BUCKET_ORPHAN_AGE_MS)).await?;
+                self.report_kept(kept, request.is_some()).await;
+                kept.objects == 0
+            }
+            (None, None) => true,
+        };
+        if let Some(request) = request.filter(|_| is_complete) {
+            self.confirm(ObjectCommand::FinishSweep { place, request }).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the orphans that were written before `oldest`. Returns false if the disk has to keep them.
+    pub(super) async fn sweep_disk(&self, oldest: Timestamp) -> Result<bool, SweepError> {
         let (missing, mut unknown) = self.compare_disk().await?;
         let suspects = missing.iter().copied().chain(unknown.ids()).collect();
         let state = self.current_state().await?;
@@ -112,16 +125,36 @@ impl Replicator {
                 None | Some(_) => {}
             }
         }
+        let is_shared = state.shares_disk(self.storage.node);
         drop(state);
         self.record_losses(lost).await;
         for (is_useful, task) in elsewhere {
             if is_useful { self.readopt(&task).await } else { self.delete_unneeded(&task).await }
         }
-        let oldest = self.time_before(ORPHAN_AGE_MS);
-        for orphan in unknown.into_listed().filter(|found| found.written_at < oldest) {
-            delete(&self.storage.disk.backend, orphan.id).await;
+        if !is_shared {
+            let orphans = unknown.into_listed().filter(|found| found.written_at < oldest);
+            self.delete_orphans(&self.storage.disk.backend, orphans.map(|found| found.id).collect()).await?;
         }
-        Ok(())
+        Ok(!is_shared)
+    }
+
+    /// Deletes those of the listed objects that have no record, and can't get one.
+    pub(super) async fn delete_orphans(
+        &self,
+        backend: &Backend,
+        mut orphans: BTreeSet<ObjectId>,
+    ) -> Result<(), SweepError> {
+        let Some(&newest) = orphans.last() else { return Ok(()) };
+        if self.storage.directory.read_local().queues_deletions() {
+            // An upload that began before the upgrade was not announced.
+            self.confirm(ObjectCommand::FenceUploads { object: newest }).await?;
+        }
+        let state = self.current_state().await?;
+        orphans.retain(|object| !state.is_uploading(*object));
+        for task in records::find(state, orphans.clone()).await {
+            orphans.remove(&task.object.id);
+        }
+        Ok(self.delete_all(backend, orphans.into_iter().collect()).await?)
     }
 
     /// Returns the objects that are missing or truncated on this disk, and those that it should not have.

@@ -1,6 +1,7 @@
 //! Several nodes in one process, which share a directory.
 
 mod damage;
+mod deletions;
 mod jobs;
 mod losses;
 mod silence;
@@ -22,7 +23,7 @@ use plenary_directory::local::Local;
 use plenary_directory::model::{
     Device, FileId, FileInfo, MeetingId, NodeAddresses, ParticipantId, Role, RoomId, StorageQuota, Timestamp,
 };
-use plenary_directory::state::{Applied, Command, FileCommand, NewMeeting, ObjectCommand, State};
+use plenary_directory::state::{Applied, Command, FileCommand, NewMeeting, ObjectCommand};
 use tempfile::TempDir;
 use tokio::io::duplex;
 use tokio::sync::watch;
@@ -178,17 +179,16 @@ impl Cluster {
 
     /// Starts the replicators of all nodes, with short intervals.
     fn keep(&mut self) {
-        self.keep_since(&self.directory.read_local(), short_timing());
+        self.keep_with(short_timing());
     }
 
-    /// Starts the replicators as if the nodes had started with the state `seen`. Returns how often each has checked for
-    /// missing copies.
-    fn keep_since(&mut self, seen: &Arc<State>, timing: Timing) -> Vec<watch::Receiver<usize>> {
+    /// Starts the replicators. Returns how often each has checked for missing copies.
+    fn keep_with(&mut self, timing: Timing) -> Vec<watch::Receiver<usize>> {
         let mut looks = Vec::new();
         for storage in &self.storages {
             let replicator = Replicator::new(storage.clone(), self.rates, timing);
             looks.push(replicator.looks.subscribe());
-            self.replicators.spawn(replicator.run(Arc::clone(seen), CancellationToken::new()));
+            self.replicators.spawn(replicator.run(CancellationToken::new()));
         }
         looks
     }
@@ -383,8 +383,8 @@ async fn the_second_copy_is_made_as_soon_as_there_is_a_second_node() {
     assert_eq!(object.place.nodes(), [NodeId::new(1)]);
     // Without a change, no node checks for missing copies during this test.
     let late = DEADLINE * 10;
-    let timing = Timing { tick: TICK, absence: late, check: late, sweep: late, scrub: late };
-    for mut looks in cluster.keep_since(&cluster.directory.read_local(), timing) {
+    let timing = Timing { tick: TICK, absence: late, check: late, sweep: late, scrub: late, upload: late };
+    for mut looks in cluster.keep_with(timing) {
         let looked = tokio::time::timeout(DEADLINE, looks.wait_for(|looks| *looks > 0)).await;
         looked.expect("in time").expect("the node looks after its objects");
     }
@@ -394,17 +394,13 @@ async fn the_second_copy_is_made_as_soon_as_there_is_a_second_node() {
 
 #[tokio::test]
 async fn a_node_deletes_an_object_whose_record_it_never_saw() {
-    for has_seen in [true, false] {
-        let mut cluster = Cluster::of_three().await;
-        let empty = cluster.directory.read_local();
-        let object = cluster.store(&content(1_000), || ()).await.expect("stored");
-        let seen = if has_seen { cluster.directory.read_local() } else { empty };
-        cluster.delete_meeting().await;
-        assert_eq!(cluster.holders(&object).await.len(), 2);
-        // The sweep does not delete recent objects.
-        cluster.keep_since(&seen, Timing { tick: TICK, ..Timing::default() });
-        cluster.until_held_by(&object, 0).await;
-    }
+    let mut cluster = Cluster::of_three().await;
+    let object = cluster.store(&content(1_000), || ()).await.expect("stored");
+    cluster.delete_meeting().await;
+    assert_eq!(cluster.holders(&object).await.len(), 2);
+    // The sweep does not delete recent objects.
+    cluster.keep_with(Timing { tick: TICK, ..Timing::default() });
+    cluster.until_held_by(&object, 0).await;
 }
 
 #[tokio::test]
@@ -531,9 +527,6 @@ async fn a_bucket_has_what_the_directory_lists() {
     let part: Vec<Bytes> = part.try_collect().await.expect("read");
     assert_eq!(part.concat(), content[9_000_000..9_000_003]);
 
-    // The replicators compare states at each tick. An object that is created and deleted between two ticks is left to
-    // the sweep.
-    tokio::time::sleep(TICK * 3).await;
     cluster.delete_meeting().await;
     let deleted = async {
         while bucket.read(object.id, 0..1).await.is_ok() {

@@ -1,5 +1,5 @@
 //! Answers a scrape with the recorded metrics and the present status of consensus, members, links and workers. The
-//! cost depends only on the number of nodes and workers.
+//! cost depends only on the number of nodes and workers, and of running erasures and uploads.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -35,6 +35,8 @@ impl Exporter {
         samples.add("process_cpu_seconds_total", cpu_time.as_secs_f64());
         self.add_consensus(&mut samples, &status);
         add_directory(&mut samples, &state);
+        // A node without a quorum may not know of an erasure.
+        samples.add("plenary_history_pending_erasures", state.pending_erasures().max(usize::from(!status.quorum)));
         self.add_links(&mut samples, &status, &state);
         self.add_workers(&mut samples);
         format!("{}{samples}", self.recorded.render())

@@ -172,6 +172,9 @@ impl From<Rejection> for Problem {
                 Self { retry_after: Some(ARCHIVE_RETRY_AFTER), ..Self::new(Code::StorageUnavailable, message) }
                     .in_signalling(ErrorCode::NoQuorum)
             }
+            Rejection::UploadAbandoned => {
+                Self::new(Code::StorageUnavailable, "the file was not stored in time: upload it again")
+            }
             Rejection::AlreadyExists
             | Rejection::AssignmentNotCurrent
             | Rejection::ObjectNotFound

@@ -79,10 +79,11 @@ pub(crate) async fn run(app: App) {
     }
 }
 
-/// The first due callback of each meeting that is not `busy`; nothing unless this node is the leader.
+/// The first due callback of each meeting that is not `busy`; nothing unless this node is the leader, or while a
+/// restored cluster awaits the takeover.
 fn due(app: &App, busy: &BTreeSet<MeetingId>) -> Vec<(MeetingId, Callback)> {
     let (state, status, now) = (app.directory().read_local(), app.directory().status(), app.services.clock.now());
-    if !status.quorum || status.leader != Some(status.node) {
+    if !status.quorum || status.leader != Some(status.node) || state.awaits_takeover() {
         return Vec::new();
     }
     let due = state.callbacks().filter(|(id, one)| one.due_at.is_some_and(|at| at <= now) && !busy.contains(id));

@@ -33,8 +33,10 @@ impl State {
         if let Some(applied) = self.result_of_retry(proposal) {
             return applied;
         }
+        let records = self.object_records();
         let applied = self.execute_once(proposal);
         self.settle_usage(&proposal.command);
+        self.settle_objects(&records);
         self.store_outcome(proposal.id, &applied);
         events.extend(self.outbox.range((index, 0)..).map(|(_, event)| Arc::clone(event)));
         self.trim_outbox();
@@ -79,6 +81,7 @@ impl State {
     pub(crate) fn execute(&mut self, proposal: &Proposal) -> Result<Applied, Rejection> {
         self.check_resident(&proposal.command)?;
         self.check_policy(proposal)?;
+        self.check_uploads(&proposal.command)?;
         match &proposal.command {
             Command::AdmitNode { token, expires, control } => self.admit_node(*token, *expires, *control),
             Command::RegisterNode { node, addresses, workers, zone, version } => {

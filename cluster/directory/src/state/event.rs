@@ -152,8 +152,7 @@ pub enum EventKind {
     CaptionsChanged {
         meeting: MeetingId,
     },
-    /// A stored object was deleted soon after its upload began. Nodes look for deleted objects only periodically, so
-    /// without this event they could miss an object that was both created and deleted between two checks.
+    /// Before cluster version 7: a stored object was deleted soon after its upload began.
     NewObjectDeleted {
         meeting: MeetingId,
         file: FileId,

@@ -1,8 +1,14 @@
 //! The locations of stored objects. File contents are stored outside the replicated state, on the disks of nodes or in
 //! a bucket.
 //!
-//! Each node compares these records with its disk. It deletes unlisted objects, and replicates objects with too few
-//! copies.
+//! An object is announced before it is written ([`uploads`]), and queued when its record is removed ([`deletions`]). Each
+//! node also compares the records with its disk, and replicates objects with too few copies.
+
+pub(crate) mod deletions;
+pub(crate) mod takeover;
+#[cfg(test)]
+mod tests;
+pub(crate) mod uploads;
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -13,8 +19,7 @@ use super::tables::Table;
 use super::{Applied, EventKind, FeatureCommand, Properties, Rejection, State};
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    Author, FileId, Meeting, MeetingId, NodeId, NodeStatus, ObjectId, ObjectPlace, StorageQuota, StoredObject,
-    TenantId, Timestamp,
+    Author, FileId, Meeting, MeetingId, NodeId, ObjectId, ObjectPlace, StorageQuota, StoredObject, TenantId, Timestamp,
 };
 
 /// The replication factor of objects on the nodes' disks, if the cluster has enough nodes.
@@ -60,6 +65,20 @@ pub enum ObjectCommand {
     MarkRestored { at: Timestamp },
     /// Records that the operator has deleted the objects that were kept because of a restore.
     UnmarkRestored,
+    /// Announces an object before a node writes it.
+    BeginUpload { object: ObjectId, node: NodeId, is_in_bucket: bool },
+    /// Queues the deletion of those announced objects that have no record yet.
+    AbandonUploads { objects: Vec<ObjectId>, by: NodeId },
+    /// Refuses records for unannounced objects up to this id, so that a sweep can delete them.
+    FenceUploads { object: ObjectId },
+    /// Records that the bucket no longer has these objects.
+    FinishBucketDeletions(Vec<ObjectId>),
+    /// Records that a node has done the deletions that were queued up to a log index.
+    FinishDiskDeletions { node: NodeId, revision: u64 },
+    /// Records a sweep that began after this [request](State::sweep_request).
+    FinishSweep { place: Option<NodeId>, request: u64 },
+    /// Records that this cluster replaces the one from whose backup it was restored. See [`State::awaits_takeover`].
+    TakeOver,
 }
 
 enum_layout!(ObjectPlace { 0 since 2: Nodes(nodes), 1 since 2: Bucket });
@@ -71,6 +90,13 @@ enum_layout!(ObjectCommand {
     2 since 3: MoveToBucket { meeting, file, object },
     3 since 3: MarkRestored { at },
     4 since 3: UnmarkRestored,
+    5 since 7: BeginUpload { object, node, is_in_bucket },
+    6 since 7: AbandonUploads { objects, by },
+    7 since 7: FenceUploads { object },
+    8 since 7: FinishBucketDeletions(objects),
+    9 since 7: FinishDiskDeletions { node, revision },
+    10 since 7: FinishSweep { place, request },
+    11 since 7: TakeOver,
 });
 
 impl FeatureCommand for ObjectCommand {
@@ -82,9 +108,17 @@ impl FeatureCommand for ObjectCommand {
     fn properties(&self) -> Properties<'_> {
         match self {
             Self::AddCopy { .. } | Self::MarkRestored { .. } => Properties::default(),
-            Self::RemoveCopy { .. } | Self::MoveToBucket { .. } | Self::UnmarkRestored => {
-                Properties::default().frees_space()
-            }
+            Self::TakeOver => Properties::audited("cluster.take_over").frees_space(),
+            // An archive, which frees space, begins with an upload.
+            Self::BeginUpload { .. }
+            | Self::RemoveCopy { .. }
+            | Self::MoveToBucket { .. }
+            | Self::UnmarkRestored
+            | Self::AbandonUploads { .. }
+            | Self::FenceUploads { .. }
+            | Self::FinishBucketDeletions(_)
+            | Self::FinishDiskDeletions { .. }
+            | Self::FinishSweep { .. } => Properties::default().frees_space(),
         }
     }
 
@@ -95,30 +129,40 @@ impl FeatureCommand for ObjectCommand {
                     nodes.retain(|one| one != node);
                     nodes.push(*node);
                     Ok(())
-                })
+                })?;
             }
             Self::RemoveCopy { meeting, file, object, node, is_lost } => {
                 state.change_copies(*meeting, *file, *object, |nodes, state| {
                     nodes.retain(|one| one != node);
-                    let is_up = |id: &&NodeId| state.node(**id).is_some_and(|node| node.status == NodeStatus::Up);
-                    let is_needed = !is_lost && nodes.iter().filter(is_up).count() < OBJECT_COPIES;
+                    let is_needed =
+                        !is_lost && nodes.iter().filter(|id| state.is_node_up(**id)).count() < OBJECT_COPIES;
                     if is_needed { Err(Rejection::CopyNeeded) } else { Ok(()) }
-                })
+                })?;
             }
             Self::MoveToBucket { meeting, file, object } => {
                 state.object(*meeting, *file).filter(|stored| stored.id == *object).ok_or(Rejection::ObjectNotFound)?;
                 state.set_place(*meeting, *file, ObjectPlace::Bucket);
-                Ok(Applied::Done)
             }
             Self::MarkRestored { at } => {
                 state.restores.insert(state.revision, *at);
-                Ok(Applied::Done)
             }
             Self::UnmarkRestored => {
                 state.restores = Table::default();
-                Ok(Applied::Done)
+                if state.queues_deletions() {
+                    state.request_sweep(None);
+                }
             }
+            Self::BeginUpload { object, node, is_in_bucket } => state.begin_upload(*object, *node, *is_in_bucket),
+            Self::AbandonUploads { objects, by } => {
+                objects.iter().for_each(|object| state.abandon_upload(*object, *by))
+            }
+            Self::FenceUploads { object } => state.fence_uploads(*object),
+            Self::FinishBucketDeletions(objects) => state.finish_bucket_deletions(objects),
+            Self::FinishDiskDeletions { node, revision } => state.finish_disk_deletions(*node, *revision),
+            Self::FinishSweep { place, request } => state.finish_sweep(*place, *request),
+            Self::TakeOver => state.take_over(),
         }
+        Ok(Applied::Done)
     }
 }
 
@@ -254,14 +298,14 @@ impl State {
         file: FileId,
         id: ObjectId,
         change: impl FnOnce(&mut Vec<NodeId>, &Self) -> Result<(), Rejection>,
-    ) -> Result<Applied, Rejection> {
+    ) -> Result<(), Rejection> {
         let object = self.object(meeting, file).filter(|object| object.id == id).ok_or(Rejection::ObjectNotFound)?;
         let ObjectPlace::Nodes(nodes) = &object.place else { return Err(Rejection::ObjectNotFound) };
         let mut nodes: Vec<NodeId> = nodes.iter().copied().filter(|node| self.is_member(*node)).collect();
         change(&mut nodes, self)?;
         nodes.sort_unstable();
         self.set_place(meeting, file, ObjectPlace::Nodes(nodes));
-        Ok(Applied::Done)
+        Ok(())
     }
 
     /// Changes where an existing object is stored.
@@ -296,9 +340,9 @@ impl State {
         }
     }
 
-    /// Tells the nodes about the deletion of an object whose record they may never have seen.
+    /// Before cluster version 7, tells the nodes about the deletion of an object whose record they may never have seen.
     pub(crate) fn announce_deletion(&mut self, meeting: MeetingId, file: FileId, object: &StoredObject) {
-        if self.now.millis_since(created_at(object.id)) < NEW_MS {
+        if !self.queues_deletions() && self.now.millis_since(created_at(object.id)) < NEW_MS {
             self.emit(EventKind::NewObjectDeleted { meeting, file, object: object.id });
         }
     }

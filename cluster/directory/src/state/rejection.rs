@@ -118,6 +118,9 @@ pub enum Rejection {
     /// The copy can't be removed, because too few other nodes have a copy.
     #[error("copy of a stored object is needed")]
     CopyNeeded,
+    /// The object was written so long ago that it may have been deleted.
+    #[error("upload was abandoned")]
+    UploadAbandoned,
     #[error("meeting has {limit} stored objects")]
     TooManyObjects { limit: u32 },
     #[error("storage of the meeting is limited to {limit} bytes")]
@@ -195,6 +198,7 @@ enum_layout!(Rejection {
     54 since 2: HostNeedsAccount,
     57 since 2: ObjectNotFound,
     58 since 2: CopyNeeded,
+    680 since 7: UploadAbandoned,
     59 since 2: TooManyObjects { limit },
     60 since 2: MeetingStorageFull { limit },
     61 since 2: TenantStorageFull { limit },

@@ -17,7 +17,7 @@ use plenary_directory::local::Local;
 use plenary_directory::model::{
     Author, MailQuota, MailStatus, MeetingId, MeetingType, NodeId, ParticipantId, Role, RoomId,
 };
-use plenary_directory::state::{Invitee, MeetingPatch, NewMeeting};
+use plenary_directory::state::{Invitee, MeetingPatch, NewMeeting, ObjectCommand};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -373,4 +373,19 @@ async fn a_node_that_stops_finishes_the_mail_that_it_is_sending() {
     let sent = ["bob", "cyd"].map(|name| mail_to(&state, name).is_some_and(|mail| mail.status == MailStatus::Sent));
     assert_eq!(sent.iter().filter(|sent| **sent).count(), 1, "what was sent is recorded, and no other mail is sent");
     assert_eq!(cluster.mail_server.accepted.lock().len(), 1);
+}
+
+#[tokio::test]
+async fn a_restored_cluster_sends_no_email_until_the_takeover() {
+    let cluster = Cluster::new(600, usual).await;
+    cluster.invite(&["bob"]).await;
+    let mut state = State::clone(&cluster.directory.read_local());
+    state.separate("original".to_owned(), "copy".to_owned(), None);
+    cluster.directory.restore(Arc::new(state));
+    let mut mailer = cluster.mailer(1);
+    mailer.send_due(&CancellationToken::new()).await;
+    assert_eq!(cluster.accepted_for("bob").len(), 0);
+    cluster.run(Command::Object(ObjectCommand::TakeOver)).await;
+    mailer.send_due(&CancellationToken::new()).await;
+    assert_eq!(cluster.accepted_for("bob").len(), 1);
 }

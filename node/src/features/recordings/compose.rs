@@ -80,7 +80,7 @@ impl ComposeError {
             Self::NoFfmpeg(_) | Self::UnsuitableFfmpeg(_) | Self::Full(_) | Self::File(_) => Fault::Node,
             Self::Storage(StorageError::Interrupted(error)) if is_permanent(&error.to_string()) => Fault::Input,
             Self::Storage(error) if is_permanent(&error.to_string()) => Fault::Input,
-            Self::Storage(_) => Fault::Service,
+            Self::Storage(_) | Self::Rejected(Rejection::UploadAbandoned) => Fault::Service,
             Self::Ffmpeg(_) | Self::Damaged(_) | Self::Rejected(_) => Fault::Input,
         }
     }

@@ -94,7 +94,7 @@ impl Recorder {
                 Ok(()) => return,
                 // The state may have changed meanwhile: another person has to be erased, a part was spooled, or the
                 // recording was reassigned.
-                Err(FinishError::Rejected(Rejection::RecordChanged)) => {}
+                Err(FinishError::Rejected(Rejection::RecordChanged | Rejection::UploadAbandoned)) => {}
                 Err(FinishError::Rejected(rejection)) => {
                     return tracing::info!(%rejection, recording = %task.recording, "could not finish a recording");
                 }

@@ -79,7 +79,13 @@ impl From<Rejection> for Failure {
                 | Rejection::TenantStorageFull { .. }
                 | Rejection::TooManyObjects { .. }
         );
-        if is_quota { Self::OverQuota(rejection.to_string()) } else { Self::Replaced }
+        if is_quota {
+            Self::OverQuota(rejection.to_string())
+        } else if rejection == Rejection::UploadAbandoned {
+            Self::Unstored(rejection.to_string())
+        } else {
+            Self::Replaced
+        }
     }
 }
 

@@ -10,7 +10,7 @@ use axum::{Router, serve};
 use parking_lot::Mutex;
 use plenary_directory::local::Local;
 use plenary_directory::model::{DeliveryId, RoomId};
-use plenary_directory::state::{DeliveryStatus, DisabledBy, NewMeeting};
+use plenary_directory::state::{DeliveryStatus, DisabledBy, NewMeeting, ObjectCommand};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tokio::net::TcpListener;
@@ -288,4 +288,20 @@ async fn nothing_is_sent_to_addresses_that_are_not_allowed() {
         let refused = world.deliveries().remove(0);
         assert!(refused.response_text.contains("not public"), "{host}: {}", refused.response_text);
     }
+}
+
+#[tokio::test]
+async fn a_restored_cluster_sends_no_event_until_the_takeover() {
+    let world = World::new(|_, _| StatusCode::NO_CONTENT.into_response()).await;
+    world.add_webhook("127.0.0.1").await;
+    world.add_meeting(1).await;
+    let mut state = State::clone(&world.directory.read_local());
+    state.separate("original".to_owned(), "copy".to_owned(), None);
+    world.directory.restore(Arc::new(state));
+    let mut sender = world.sender(&["127.0.0.0/8"]);
+    sender.start_due().await;
+    assert!(sender.running.is_empty());
+    world.run(Command::Object(ObjectCommand::TakeOver)).await;
+    world.pass(&mut sender).await;
+    assert_eq!(world.application.accepted.lock().len(), 1);
 }

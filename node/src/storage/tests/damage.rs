@@ -179,7 +179,7 @@ async fn the_scrub_continues_where_it_stopped_and_repairs_files_that_nobody_read
     assert_eq!([&early, &late].map(|object| cluster.is_intact(node, object, &content)), [false, true]);
 
     cluster.replicators.shutdown().await;
-    cluster.keep_since(&cluster.directory.read_local(), Timing { scrub: TICK, ..short_timing() });
+    cluster.keep_with(Timing { scrub: TICK, ..short_timing() });
     until("the next pass finds the rest", async || cluster.is_intact(node, &early, &content)).await;
 }
 

@@ -20,7 +20,7 @@ impl Cluster {
     }
 
     /// Runs a job on the first node.
-    async fn run(&self, job: Job) -> JobStatus {
+    pub(super) async fn run(&self, job: Job) -> JobStatus {
         self.storages[0].handle_job(JobRequest::Start(job)).expect("started");
         self.until_job_ends().await
     }
@@ -32,11 +32,11 @@ impl Cluster {
     }
 }
 
-fn error(status: JobStatus) -> String {
+pub(super) fn error(status: JobStatus) -> String {
     status.outcome.expect("it has ended").expect_err("it has failed")
 }
 
-async fn objects_in(bucket: &Backend) -> Vec<ObjectId> {
+pub(super) async fn objects_in(bucket: &Backend) -> Vec<ObjectId> {
     let all: Vec<_> = bucket.list().try_collect().await.expect("listed");
     let mut ids: Vec<ObjectId> = all.into_iter().filter(|one| !one.is_checksums).map(|one| one.id).collect();
     ids.sort_unstable();
@@ -123,7 +123,7 @@ async fn after_a_restore_newer_objects_are_kept_until_the_operator_deletes_them(
     let at = crate::clock::now();
     cluster.directory.propose(None, Command::Object(ObjectCommand::MarkRestored { at })).await.expect("recorded");
     until("time has passed", async || crate::clock::now() > at).await;
-    let interrupted = cluster.storages[0].write(stream::empty().boxed(), None).await.expect("stored");
+    let interrupted = cluster.leave_behind().await;
     assert_eq!(objects_in(&bucket).await, [known.id, newer.id, interrupted.id]);
 
     let replicator = Replicator::new(cluster.storages[0].clone(), cluster.rates, short_timing());

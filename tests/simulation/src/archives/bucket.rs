@@ -65,6 +65,9 @@ impl Bucket {
                 inner.objects.remove(&old.id);
             }
         }
+        for object in committed.state.bucket_deletions() {
+            inner.objects.remove(&object);
+        }
         for event in &committed.events {
             if let EventKind::NewObjectDeleted { object, .. } = &event.kind {
                 inner.objects.remove(object);

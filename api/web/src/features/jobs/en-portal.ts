@@ -18,6 +18,7 @@ export const jobsText = translated('jobs', {
     summaries: 'Summaries',
     audit: 'Archiving of the audit trail',
     archives: 'Archives',
+    deletions: 'Deletion of stored files',
     callbacks: 'Callbacks to learning platforms',
     webhooks: 'Webhook events',
     mail: 'Emails',

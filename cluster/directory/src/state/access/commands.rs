@@ -219,7 +219,14 @@ impl Command {
                 | ObjectCommand::RemoveCopy { .. }
                 | ObjectCommand::MoveToBucket { .. }
                 | ObjectCommand::MarkRestored { .. }
-                | ObjectCommand::UnmarkRestored,
+                | ObjectCommand::UnmarkRestored
+                | ObjectCommand::BeginUpload { .. }
+                | ObjectCommand::AbandonUploads { .. }
+                | ObjectCommand::FenceUploads { .. }
+                | ObjectCommand::FinishBucketDeletions(_)
+                | ObjectCommand::FinishDiskDeletions { .. }
+                | ObjectCommand::FinishSweep { .. }
+                | ObjectCommand::TakeOver,
             ) => keeps_access(NONE),
             Self::PersonalRoom(command) => match command {
                 PersonalRoomCommand::Create { .. } | PersonalRoomCommand::Open { .. } => {

@@ -11,7 +11,7 @@ use crate::format::enum_layout;
 use crate::model::{Author, FileId, Meeting, MeetingId, Room, StoredObject};
 use crate::record::encode;
 use crate::state::content::{SegmentKind, declarations};
-use crate::state::{Applied, Command, EventKind, FeatureCommand, Properties, RecordingRejection, Rejection, State};
+use crate::state::{Applied, Command, FeatureCommand, Properties, RecordingRejection, Rejection, State};
 
 /// The size of a chunk of a restored archive in bytes. A chunk must fit into one log entry and one row.
 const CHUNK_BYTES: usize = if cfg!(test) { 512 } else { 24 * 1024 };
@@ -110,8 +110,7 @@ impl State {
         let is_current =
             || planted!(SealStaleArchive) || self.archive_bytes(id).is_some_and(|bytes| is_content_of(object, &bytes));
         let Some(meeting) = meeting.filter(|_| is_current()) else {
-            // Don't leave the object to the hourly sweep, because it may hold data that has just been erased.
-            return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
+            return self.discard_object(id, ARCHIVE_FILE, object);
         };
         let mut people = self.people_of(&meeting);
         self.keep_participation(&meeting, &people);

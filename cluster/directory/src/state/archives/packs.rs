@@ -18,7 +18,7 @@ use uuid::Uuid;
 use crate::model::{File, FileContent, FileId, Meeting, MeetingId, Packed, StoredObject, TenantId, WhiteboardId};
 use crate::state::index::is_live;
 use crate::state::objects::ContentOf;
-use crate::state::{ContentKind, EventKind, Need, SegmentKind, State};
+use crate::state::{ContentKind, Need, SegmentKind, State};
 
 /// The first cluster version that has packs.
 const PACKS_SINCE: u8 = 6;
@@ -150,8 +150,7 @@ impl State {
             Some((file.clone(), self.file_content(file)?))
         };
         let Some(files) = ids.iter().map(with_content).collect::<Option<Vec<(File, FileContent)>>>() else {
-            // The object may have a file that has just been erased, so it must not wait for the sweep.
-            return self.emit(EventKind::NewObjectDeleted { meeting, file: pack, object: object.id });
+            return self.discard_object(meeting, pack, object);
         };
         let mut offset = 0;
         for (file, FileContent { size, sha256, .. }) in files {

@@ -23,7 +23,7 @@ use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, Store
 use crate::state::content::archiving::{Archived, all_segments};
 use crate::state::content::{ContentKind, Limit, SegmentKind, declarations};
 use crate::state::invariant::ensure;
-use crate::state::{EventKind, Rejection, State};
+use crate::state::{Rejection, State};
 
 /// A segment of fewer bytes is merged with the next one of its kind, so that a series has few objects and rows.
 const SMALL_BYTES: u64 = if cfg!(test) { 200 } else { 64 * 1024 };
@@ -130,7 +130,7 @@ impl State {
         let Some(((rows, until), oldest_expirable)) =
             found.filter(|((rows, _), _)| planted!(SealStaleArchive) || is_current(rows))
         else {
-            return self.emit(EventKind::NewObjectDeleted { meeting: id, file: ARCHIVE_FILE, object: object.id });
+            return self.discard_object(id, ARCHIVE_FILE, object);
         };
         self.remove_past_rows(id, &rows);
         self.trim_outbox_texts();

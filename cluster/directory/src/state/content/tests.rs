@@ -364,6 +364,8 @@ fn expiry_deletes_the_files_of_the_chat_before_those_of_whiteboards() {
     one.everyone_joins();
     [ContentKind::Whiteboards, ContentKind::Files].into_iter().for_each(|kind| one.contribute(kind));
     one.end();
+    // Later versions queue the deletions instead.
+    one.log.state.cluster_version = 6;
     one.run(Command::ExpireOccurrences { meeting: MEETING, before: MUCH_LATER });
     let are_of_chat = one.log.state.outbox.values().filter_map(|event| {
         if let EventKind::NewObjectDeleted { file, .. } = event.kind { Some(file == files::file(9)) } else { None }

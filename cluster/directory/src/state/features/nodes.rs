@@ -270,10 +270,13 @@ impl State {
         let protected_platforms = self.cluster_version() >= 7;
         let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
         let (stored_links, tracked_idle_meetings) = (self.stores_links(), self.tracks_idle_meetings());
-        let withheld_tracks = self.withholds_tracks();
+        let (withheld_tracks, queued_deletions) = (self.withholds_tracks(), self.queues_deletions());
         self.cluster_version = self.cluster_version.max(version);
         if !withheld_tracks && self.withholds_tracks() {
             self.withhold_default_tracks();
+        }
+        if !queued_deletions && self.queues_deletions() {
+            self.begin_deletions();
         }
         if self.stores_links() && !stored_links {
             self.recover_links();

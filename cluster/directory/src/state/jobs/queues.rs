@@ -7,6 +7,7 @@ use crate::format::enum_layout;
 use crate::model::TenantId;
 use crate::state::State;
 use crate::state::features::{audit, mail, platforms, recordings, webhooks};
+use crate::state::objects::deletions;
 
 /// Adds a tenant's jobs to a backlog. `None` stands for all tenants.
 type Count = fn(&State, Option<&TenantId>, &mut Backlog);
@@ -84,6 +85,8 @@ queues! {
     5 since 6: Mail("mail") => mail::jobs::QUEUE,
     /// Archives of the audit trail.
     6 since 6: Audit("audit") => audit::jobs::QUEUE,
+    /// Objects that the bucket or a disk still has to delete.
+    10 since 7: Deletions("deletions") => deletions::QUEUE,
 }
 
 impl Queue {

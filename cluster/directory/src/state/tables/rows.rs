@@ -127,6 +127,16 @@ impl RowKey for SubjectId {
     }
 }
 
+impl<K: RowKey> RowKey for Option<K> {
+    fn read(bytes: &mut &[u8]) -> Option<Self> {
+        match take(bytes)? {
+            [0] => Some(None),
+            [1] => K::read(bytes).map(Some),
+            _ => None,
+        }
+    }
+}
+
 impl<A: RowKey, B: RowKey> RowKey for (A, B) {
     fn read(bytes: &mut &[u8]) -> Option<Self> {
         Some((A::read(bytes)?, B::read(bytes)?))

@@ -16,7 +16,7 @@ use super::filter::Terms;
 use crate::format::struct_layout;
 use crate::model::{AuditEntry, FileId, MeetingId, StoredObject, SubjectId, TenantId, Timestamp, UserId};
 use crate::record::{decode, encode, measure};
-use crate::state::{EventKind, Rejection, State};
+use crate::state::{Rejection, State};
 
 /// The meeting id under which [`State::objects`] lists the archives. No meeting has it, since their ids are UUIDv7.
 pub const AUDIT_TRAIL: MeetingId = MeetingId::from_uuid(Uuid::max());
@@ -151,8 +151,7 @@ impl State {
             && self.audit(0).next_back().is_some_and(|entry| entry.sequence > archive.last)
             && self.audit.range(..=archive.last).count() as u64 == archive.entries;
         if !is_current {
-            let (meeting, file) = (AUDIT_TRAIL, archive.file());
-            return self.emit(EventKind::NewObjectDeleted { meeting, file, object: object.id });
+            return self.discard_object(AUDIT_TRAIL, archive.file(), object);
         }
         let oldest = self.audit.range(..=archive.last).map(|(_, entry)| (entry.subject, Arc::clone(entry)));
         let newest_of_subjects: BTreeMap<SubjectId, Arc<AuditEntry>> = oldest.collect();

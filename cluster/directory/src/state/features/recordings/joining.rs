@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crate::model::{FileId, MeetingId, RecordedPart, Recording, RecordingId, StoredObject};
+use crate::state::State;
 use crate::state::objects::ContentOf;
-use crate::state::{EventKind, State};
 
 /// The maximum size of a joined object in bytes; a larger recording gets several. Joining and erasing need this much
 /// spare disk space, and a bucket accepts no object above 52 GB.
@@ -60,8 +60,7 @@ impl State {
         if let Some(joined) = joined.filter(|joined| self.object(meeting, joined.file).is_none()) {
             match recording.as_ref().and_then(|recording| self.parts_in(recording, joined)) {
                 Some(parts) => self.move_parts(meeting, id, parts, joined),
-                // The object may contain media that was erased meanwhile, so it must not wait for the sweep.
-                None => self.emit(EventKind::NewObjectDeleted { meeting, file: joined.file, object: joined.object.id }),
+                None => self.discard_object(meeting, joined.file, &joined.object),
             }
         }
         if let Some(recording) = recording.filter(|recording| self.parts_to_join(recording).next().is_none()) {
