@@ -1,5 +1,6 @@
 //! Authentication (tokens, keys, passwords) and authorization (permissions).
 
+pub(crate) mod address_link;
 pub(crate) mod audit;
 pub(crate) mod calendar_feed;
 mod claims;
@@ -52,7 +53,7 @@ pub use key::mint as mint_key;
 pub(crate) use key::{has_secret as has_key_secret, parse as parse_key, verify as verify_key};
 pub use keyring::{Keyring, KeyringError};
 pub(crate) use mapping::Mapped;
-pub use mapping::{Attributes, Mapping};
+pub use mapping::{Attributes, EmailTrust, Mapping};
 pub(crate) use password::DUMMY_HASH;
 pub use password::{PasswordError, Passwords};
 pub use plenary_directory::state::{Action, allows, allows_room_token};

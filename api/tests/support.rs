@@ -7,6 +7,7 @@ pub(crate) mod encoders;
 pub(crate) mod forged;
 pub(crate) mod lesson;
 pub(crate) mod log;
+pub(crate) mod mail;
 pub(crate) mod notes;
 pub(crate) mod peers;
 pub(crate) mod recorder;

@@ -42,6 +42,7 @@ mod takeover;
 mod telephone;
 mod time_zones;
 mod turn;
+mod users;
 
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
@@ -142,6 +143,7 @@ impl Doctor {
         findings.extend(takeover::check(&state));
         findings.extend(api_keys::check(&state.suspended_keys()));
         findings.extend(platforms::check(state.platform_keys()));
+        findings.extend(users::check(&state, &self.config.auth.saml));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));
         let findings = [cluster::judge(&status), files, links::judge(&links, &status.unreachable), findings].concat();

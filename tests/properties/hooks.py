@@ -19,6 +19,7 @@ NEED_SERVERS = {
     f"POST {MEETING}/slide-conversion",
     "POST /api/auth/ldap/test",
     "POST /api/auth/reset/request",
+    *(f"POST /api/{path}" for path in ("me/emails/request", "me/emails/confirm", "users/{user_id}/confirm")),
     *(f"{method} {MEETING}/registrations{path}" for method, path in (("POST", ""), ("POST", "/confirm"), ("PATCH", ""))),
     *(f"{method} {RECORDING}/{path}" for method, path in (("POST", "transcript"), ("POST", "summary"), ("PATCH", "summary"))),
     *(f"POST /api/auth/sso/{path}" for path in ("start", "finish", "logout", "test/start", "test/finish")),

@@ -20,7 +20,6 @@ from check import check
 from local_cluster.node import Node
 from local_cluster.results import scratch_folder
 
-ADA = ["ada", "Ada Lovelace", "ada@example.org"]
 ENCRYPTED = "'assertion.encryption' => true"
 BY_POST = "'SingleSignOnServiceBinding' => 'urn:oasis:names:tc:SAML:2.0:bindings:HTTP-POST'"
 
@@ -79,11 +78,17 @@ def run(node: Node, provider: SimpleSamlPhp) -> None:
         return Browser().expect("GET", f"{site}/saml/{path}").text
 
     provider.import_metadata(published("metadata"))
-    check("a user signs in", SignIn(site).result(), [False, ADA])
+    provider.configure(is_default=True)
+    check("a username is refused as the id", SignIn(site).result(), [False, "reusable_id"])
+    provider.configure()
+    first = SignIn(site)
+    user = first.browser.expect("GET", f"{site}/api/me").json()["data"]["user_id"]
+    ada = [user, "Ada Lovelace", "ada@example.org"]
+    check("a user signs in with a persistent id", [first.result(), user == "ada"], [[False, ada], False])
 
     provider.import_metadata(published("encryption/metadata"))
     provider.configure(ENCRYPTED)
-    check("an encrypted assertion signs in", SignIn(site).result(), [True, ADA])
+    check("an encrypted assertion signs in", SignIn(site).result(), [True, ada])
     certificate = published("encryption/certificate.cer")
     subject = subprocess.check_output(["openssl", "x509", "-noout", "-subject"], input=certificate, text=True)
     check("OpenSSL reads the certificate", "".join(subject.split()), "subject=CN=127.0.0.1")
@@ -99,7 +104,7 @@ def run(node: Node, provider: SimpleSamlPhp) -> None:
     node.until_ready()
     check("a restart keeps the certificate", published("encryption/certificate.cer") == certificate, True)
     posted = SignIn(site)
-    check("a request is posted", [posted.url.split("?")[0], *posted.result()], [f"{site}/saml/request", True, ADA])
+    check("a request is posted", [posted.url.split("?")[0], *posted.result()], [f"{site}/saml/request", True, ada])
 
 
 def main() -> None:

@@ -11,6 +11,7 @@ from glewlwyd import free_port
 from local_cluster.basics import ROOT, until
 
 UNPACKED = ROOT / ".run/simplesamlphp/usr"
+PERSISTENT_IDS = "'authproc' => [1 => ['class' => 'saml:PersistentNameID', 'attribute' => 'uid']]"
 
 
 class SimpleSamlPhp:
@@ -71,9 +72,9 @@ class SimpleSamlPhp:
     def import_metadata(self, xml: str) -> None:
         (self.folder / "plenary.xml").write_text(xml)
 
-    def configure(self, *options: str) -> None:
-        """Each option is an entry of a PHP array."""
+    def configure(self, *options: str, is_default: bool = False) -> None:
+        """Each option is an entry of a PHP array. By default, SimpleSAMLphp has only transient NameIDs."""
         (self.folder / "saml20-idp-hosted.php").write_text(f"""<?php $metadata['urn:example:school'] = [
             'host' => '__DEFAULT__', 'privatekey' => 'idp.key', 'certificate' => 'idp.pem', 'auth' => 'ada',
-            {", ".join(options)}
+            {", ".join(options if is_default else [PERSISTENT_IDS, *options])}
         ];""")

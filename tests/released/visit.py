@@ -336,6 +336,9 @@ def missing(old: Any, new: Any, at: str) -> list[str]:
         return [line for index, (one, now) in enumerate(pairs) for line in missing(one, now, f"{at}[{index}]")]
     if isinstance(old, str) and isinstance(new, str):
         old, new = (VOLATILE_IN_LINKS.sub("", text) for text in (old, new))
+        if at.endswith(".mail.calendar"):
+            # The outbox of releases up to 0.6.0 showed the recipient's personal link.
+            old, new = re.sub(r"#invitation=[\w.-]+", "", old.replace("\r\n ", "")), new.replace("\r\n ", "")
     return [] if old == new else [f"{at}: was {old!r:.80}, is {new!r:.80}"]
 
 

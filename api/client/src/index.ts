@@ -103,9 +103,11 @@ export type {
 export { Polls, type NamedVote, type PollDraft, type PollEvents } from './features/polls/polls';
 export {
   changePassword,
+  confirmEmail,
   currentUser,
   eraseMyData,
   exportMyData,
+  requestEmailConfirmation,
   updateProfile,
   type ProfileChange,
 } from './features/profiles/profile';

@@ -59,6 +59,8 @@ pub enum End {
     Disabling,
     /// Its holder was erased, or their account was removed.
     Erasure,
+    /// Its holder's id was linked to another, which closes it.
+    Linking,
     PasswordChange,
     SignOut,
     Inactivity,

@@ -52,7 +52,9 @@ impl std::fmt::Debug for Issuer {
 }
 
 impl Issuer {
-    /// Accepts tokens that are signed with `algorithm` (RFC 7518 §3.1) and have the given `iss` and `aud`, if any.
+    /// Accepts tokens that are signed with `algorithm` (RFC 7518 §3.1) and have the given `iss` and `aud`. With
+    /// published keys, no user token is accepted unless both are given: a provider signs other applications' and other
+    /// customers' tokens with the same keys (RFC 8725 §3.8 and §3.9).
     ///
     /// # Errors
     /// If the algorithm is unknown or does not match the type of `keys`.
@@ -142,12 +144,6 @@ impl Issuer {
         issuer.as_deref().filter(|_| self.is_provider()).map(|url| url.trim_end_matches('/'))
     }
 
-    /// The issuer URL in a verified token, if this is an identity provider. Empty if the token names none.
-    pub(super) fn provider_in(&self, claims: &Claims) -> Option<String> {
-        let claimed = || claims::label(claims, "iss").unwrap_or_default().trim_end_matches('/').to_owned();
-        self.is_provider().then(|| self.provider().map_or_else(claimed, str::to_owned))
-    }
-
     /// The configured `iss`, or else an empty text, if this issuer accepts a token.
     pub(crate) fn name_for(&self, token: &str) -> Option<String> {
         let [(_, issuer), _] = &self.parties;
@@ -160,11 +156,17 @@ impl Issuer {
     }
 
     fn verify(&self, token: &str) -> Result<User, TokenError> {
-        self.verify_with_claims(token).map(|(mapped, _)| mapped.user)
+        self.mapped_user(token).map(|mapped| mapped.user)
     }
 
-    pub(super) fn verify_with_claims(&self, token: &str) -> Result<(Mapped, Claims), TokenError> {
+    pub(super) fn mapped_user(&self, token: &str) -> Result<Mapped, TokenError> {
         let claims = self.signed_claims(token)?;
+        if matches!(self.keys, Keys::Published(_))
+            && let Some((name, _)) = self.parties.iter().find(|(_, required)| required.is_none())
+        {
+            let problem = "can't be checked: ask the operator to set both `issuer` and `audience` in `auth.issuers`";
+            return Err(fault(name, problem));
+        }
         check_times(&claims, self.now())?;
         // It has the same signature, issuer, audience and subject as a user's token.
         if is_logout(&claims) {
@@ -178,7 +180,7 @@ impl Issuer {
             let [(_, issuer), _] = &self.parties;
             self.warning.call_once(|| tracing::warn!(issuer, detail, "the email address in a token is ignored"));
         }
-        Ok((mapped, claims))
+        Ok(mapped)
     }
 
     /// The claims of a token whose signature, issuer and audience are right. Its times are not checked.
@@ -331,9 +333,11 @@ mod tests {
         ]
         .concat();
         let keys = PublishedKeys::default();
-        let issuer = Issuer::new("EdDSA", Keys::Published(keys.clone()), None, None, ClaimNames::default()).unwrap();
+        let issuer =
+            Issuer::new("EdDSA", Keys::Published(keys.clone()), Some("school"), Some("plenary"), ClaimNames::default())
+                .unwrap();
         let header = Header { kid: Some("one".to_owned()), ..Header::new(Algorithm::EdDSA) };
-        let claims = json!({"sub": "ada", "exp": soon()});
+        let claims = json!({"iss": "school", "aud": "plenary", "sub": "ada", "exp": soon()});
         let token = encode(&header, &claims, &EncodingKey::from_ed_der(&der)).unwrap();
         assert_eq!(issuer.verify(&token), Err(TokenError::KeysUnavailable), "the keys are not loaded yet");
         assert_eq!(keys.replace(json!({"keys": [public]}).to_string().as_bytes()).unwrap(), 1);

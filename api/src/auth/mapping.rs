@@ -12,7 +12,7 @@ use plenary_directory::state::State;
 use super::report::Report;
 use super::user::{ADMIN, GUEST, User};
 use crate::input::address;
-pub use crate::ports::mapping::{Attributes, Mapping};
+pub use crate::ports::mapping::{Attributes, EmailTrust, Mapping};
 
 /// The limits for a user's secondary addresses, which are part of the session's cookie.
 const OTHER_ADDRESSES_MAX: usize = 10;
@@ -25,6 +25,8 @@ pub(crate) struct Mapped {
     /// The roles that could each be the user type, in alphabetical order.
     candidates: Vec<String>,
     ignored_addresses: usize,
+    /// Whether the provider could give the id to another person, as it can a username.
+    pub(crate) has_reusable_id: bool,
 }
 
 /// The mapping requires a role, and the user has none.
@@ -60,7 +62,12 @@ impl Mapping {
         };
         let other_emails: Vec<String> = addresses.take(OTHER_ADDRESSES_MAX).take_while(fits).collect();
         let ignored_addresses = count - other_emails.len();
-        Ok(Mapped { user: User { email, other_emails, user_type, ..user }, candidates, ignored_addresses })
+        Ok(Mapped {
+            user: User { email, other_emails, user_type, ..user },
+            candidates,
+            ignored_addresses,
+            has_reusable_id: false,
+        })
     }
 }
 
@@ -107,7 +114,7 @@ impl Mapped {
 impl From<User> for Mapped {
     /// A user about whom nothing is left to decide.
     fn from(user: User) -> Self {
-        Self { user, candidates: Vec::new(), ignored_addresses: 0 }
+        Self { user, candidates: Vec::new(), ignored_addresses: 0, has_reusable_id: false }
     }
 }
 

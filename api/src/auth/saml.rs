@@ -157,12 +157,14 @@ impl SamlProvider {
     pub(crate) async fn needs_persistent_id(
         &self,
         now: Timestamp,
+        cluster_version: u8,
         keeps_ids: impl FnOnce() -> bool,
     ) -> Result<bool, SamlFailure> {
         Ok(match self.users.name_id {
-            // Other providers refuse such a request unless they are set up for it.
             NameIdPolicy::Automatic => {
-                self.users.may_use_name_id() && self.metadata(now).await?.is_keycloak && keeps_ids()
+                // Nodes of version 6 ask only Keycloak, and all nodes must give a user the same id.
+                let is_asked = cluster_version >= 7 || self.metadata(now).await?.is_keycloak;
+                is_asked && self.users.may_use_name_id() && keeps_ids()
             }
             NameIdPolicy::Persistent => true,
             NameIdPolicy::Any => false,

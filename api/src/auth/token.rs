@@ -300,10 +300,10 @@ impl Tokens {
             Err(fault) => fault,
         };
         for issuer in &self.issuers {
-            match issuer.verify_with_claims(token) {
-                Ok((user, claims)) => {
-                    return Ok(match issuer.provider_in(&claims) {
-                        Some(provider) => VerifiedToken::Provider(user, provider),
+            match issuer.mapped_user(token) {
+                Ok(user) => {
+                    return Ok(match issuer.provider() {
+                        Some(provider) => VerifiedToken::Provider(user, provider.to_owned()),
                         None => VerifiedToken::User(user),
                     });
                 }

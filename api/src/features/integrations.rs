@@ -183,7 +183,7 @@ impl Integration {
         let id = UserId::of_integration_user(&self.key.user, id)
             .ok_or_else(|| Problem::of_field(Code::ValidationFailed, "user_id", "out_of_range", message))?;
         let (state, user) = (app.directory().read_local(), User::new(id, self.key.tenant.clone()));
-        if state.is_disabled(&user.tenant, &user.id) {
+        if state.is_disabled(&user.tenant, &user.id) || state.is_closed(&user.tenant, &user.id) {
             return Err(AccountRejection::Disabled.into());
         }
         let standing = state.meeting(meeting).map(|meeting| user.standing(&state, meeting));

@@ -1,5 +1,6 @@
-//! What users do with their own identity: preferences, single sign-on and password resets.
+//! What users do with their own identity: preferences, single sign-on, confirmations and password resets.
 
+mod confirmations;
 mod ldap;
 mod me;
 mod password_sign_in;
@@ -14,4 +15,5 @@ mod single_sign_on;
 pub(crate) mod single_use;
 mod test_sign_in;
 mod token_hint;
+mod vetting;
 pub(crate) mod view;

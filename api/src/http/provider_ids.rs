@@ -9,7 +9,7 @@ use plenary_directory::state::{Command, ProfileCommand, State};
 use super::problem::Problem;
 use crate::app::App;
 use crate::auth::audit::{Actor, AuditContext};
-use crate::auth::{Issuer, TokenError, User};
+use crate::auth::{EmailTrust, Issuer, TokenError, User};
 use crate::client_address::ClientAddress;
 use crate::ports::ldap;
 use crate::settings::Settings;
@@ -20,11 +20,14 @@ const SINCE_CLUSTER_VERSION: u8 = 3;
 /// Replaces `@` in an id that must not count as an email address.
 const ESCAPED_AT: &str = "%40";
 
-/// Escapes the id of a new user whose provider lets people choose their address. Invitations list ids and addresses alike,
-/// so it would otherwise match another person's. `None` if the id can't be told from an escaped one, or gets too long.
+/// Escapes the id of a new user if it is an address that they may have chosen. Invitations list ids and addresses alike, so
+/// it would otherwise match another person's. `None` if the id can't be told from an escaped one, or gets too long.
 pub(crate) fn escaped(app: &App, state: &State, provider: &str, user: User) -> Option<User> {
     let id = user.id.as_str();
-    if !id.contains(['@', '%']) || !has_untrusted_ids(app, provider) {
+    // The prefix of an id from LDAP keeps it from matching anybody's address.
+    let may_be_address = id.contains(['@', '%']) && provider != ldap::ISSUER;
+    let trust = if may_be_address { email_trust(app, provider) } else { EmailTrust::All };
+    if trust == EmailTrust::All {
         return Some(user);
     }
     if id.contains(ESCAPED_AT) {
@@ -32,18 +35,22 @@ pub(crate) fn escaped(app: &App, state: &State, provider: &str, user: User) -> O
     }
     let new = id.replace('@', ESCAPED_AT).parse().ok();
     let is_escaped = new.as_ref().is_some_and(|new| state.knows_user(&user.tenant, new));
+    let is_own = || trust == EmailTrust::Unchanged && !state.is_address_taken(&user.tenant, &user.id, id);
     // Nodes of version 4 would give the same person the plain id.
-    if !is_escaped && (state.cluster_version() < 5 || is_existing_user(app, state, provider, &user)) {
+    if !is_escaped && (state.cluster_version() < 5 || is_own() || is_existing_user(app, state, provider, &user)) {
         return Some(user);
     }
     Some(User { id: new?, ..user })
 }
 
-fn has_untrusted_ids(app: &App, provider: &str) -> bool {
-    let Settings { saml, providers, issuers, .. } = &app.settings;
-    saml.iter().any(|one| one.issuer() == provider && one.has_untrusted_ids())
-        || providers.iter().any(|one| one.issuer() == provider && one.has_untrusted_ids())
-        || issuers.iter().any(|one| one.provider() == Some(provider) && one.has_untrusted_ids())
+/// How far the addresses and ids of a provider's users count. A token says itself whether its address is verified.
+pub(crate) fn email_trust(app: &App, provider: &str) -> EmailTrust {
+    let Settings { saml, providers, issuers, ldap: servers, .. } = &app.settings;
+    let of_saml = saml.iter().find(|one| one.issuer() == provider).map(|one| one.email_trust());
+    let of_ldap = servers.as_ref().filter(|_| provider == ldap::ISSUER).map(|one| one.email_trust());
+    let has_untrusted_ids = providers.iter().any(|one| one.issuer() == provider && one.has_untrusted_ids())
+        || issuers.iter().any(|one| one.provider() == Some(provider) && one.has_untrusted_ids());
+    of_saml.or(of_ldap).unwrap_or(if has_untrusted_ids { EmailTrust::None } else { EmailTrust::All })
 }
 
 /// Whether a provider has used an id before, so that meetings or a disabling may belong to it.
@@ -64,20 +71,25 @@ pub(crate) fn is_taken(app: &App, state: &State, provider: &str, user: &User) ->
 }
 
 /// Records a sign-in, which gives the user's id to `provider`. Returns the revision of the record.
-pub(crate) async fn record(app: &App, provider: &str, user: &User, client: ClientAddress) -> Result<u64, Problem> {
-    record_id(app, provider, user, client, false).await
-}
-
-/// Like [`record`], and notes whether the provider was asked for a persistent id.
-pub(crate) async fn record_id(
+pub(crate) async fn record(
     app: &App,
     provider: &str,
     user: &User,
     client: ClientAddress,
     has_persistent_id: bool,
+    mut unconfirmed_emails: Vec<String>,
 ) -> Result<u64, Problem> {
     let (tenant, issuer) = (user.tenant.clone(), provider.to_owned());
-    let command = Command::Profile(ProfileCommand::SignIn { tenant, user: user.id.clone(), issuer, has_persistent_id });
+    if app.directory().read_local().cluster_version() < Profile::CONFIRMATIONS_SINCE_VERSION {
+        unconfirmed_emails.clear();
+    }
+    let command = Command::Profile(ProfileCommand::SignIn {
+        tenant,
+        user: user.id.clone(),
+        issuer,
+        has_persistent_id,
+        unconfirmed_emails,
+    });
     let context = AuditContext { tenant: &user.tenant, actor: &Actor::user(user, client), request: None };
     Ok(app.propose(context, None, command).await?.revision)
 }
@@ -90,7 +102,7 @@ pub(super) async fn check_token(app: &App, provider: &str, user: &User, client: 
     if has_rival && state.cluster_version() >= SINCE_CLUSTER_VERSION && is_free(&state) {
         state = app.directory().read_linearizable().await?;
         if is_free(&state) {
-            return record(app, provider, user, client).await.map(drop);
+            return record(app, provider, user, client, false, Vec::new()).await.map(drop);
         }
     }
     if is_taken(app, &state, provider, user) {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use futures_util::future::BoxFuture;
 use plenary_directory::model::{TenantId, UserId};
 
-use super::mapping::{Attributes, Mapping};
+use super::mapping::{Attributes, EmailTrust, Mapping};
 
 /// The issuer in the profiles of LDAP users. It names no server, so that users stay the same when servers are replaced.
 pub const ISSUER: &str = "ldap";
@@ -20,6 +20,8 @@ pub trait Ldap: Send + Sync + 'static {
 
     /// The tenant of all their users.
     fn tenant(&self) -> &TenantId;
+
+    fn email_trust(&self) -> EmailTrust;
 
     /// Finds the one user who goes by `name`, and checks their password. The time that a refusal takes does not reveal
     /// its cause.

@@ -23,3 +23,25 @@ pub struct Attributes {
     /// The trusted email addresses.
     pub addresses: BTreeSet<String>,
 }
+
+/// Which addresses count, of a provider that does not say whether it has verified them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum EmailTrust {
+    /// Those of a user's first sign-in that nobody else has, and those that were confirmed.
+    #[default]
+    Unchanged,
+    All,
+    None,
+}
+
+impl EmailTrust {
+    /// The meaning of the setting `trust_emails`.
+    #[must_use]
+    pub const fn of_setting(is_trusted: Option<bool>) -> Self {
+        match is_trusted {
+            None => Self::Unchanged,
+            Some(true) => Self::All,
+            Some(false) => Self::None,
+        }
+    }
+}

@@ -1,6 +1,7 @@
 //! Administrators hand over meetings, and link users.
 
 use plenary_directory::directory::Directory as _;
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use crate::support::World;
@@ -135,9 +136,51 @@ async fn a_linked_user_continues_with_meetings_invitations_roles_and_room() {
 
     hand_over(&world, "users/old/link", "new").await;
     for id in &hosted {
-        assert_eq!([hosts(&world, "old", id).await, hosts(&world, "new", id).await], [404, 200]);
+        assert_eq!([hosts(&world, "old", id).await, hosts(&world, "new", id).await], [401, 200]);
     }
-    assert_eq!([hosts(&world, "old", &invited).await, hosts(&world, "new", &invited).await], [404, 403]);
+    assert_eq!([hosts(&world, "old", &invited).await, hosts(&world, "new", &invited).await], [401, 403]);
     assert_eq!(post(&world, "new", "me/room", json!({})).await["code"], code);
     get(&world, "host", &format!("codes/{code}")).await;
+}
+
+#[tokio::test]
+async fn a_former_id_is_closed_until_it_continues_again() {
+    let world = world_with(&["old", "new"]).await;
+    let key = as_admin(&world, "POST", "keys", json!({"name": "Timetable", "user_id": "old"})).await;
+    let create = async |token: &str| {
+        world.ask("POST", "/api/meeting", Some(token), Some(&json!({"meeting_name": "M"}))).await.status.as_u16()
+    };
+    hand_over(&world, "users/old/link", "new").await;
+    assert_eq!([create(&world.token("old")).await, create(&world.token("new")).await], [401, 201]);
+    assert_eq!(create(&text(&key["key"])).await, 201, "a key is not given out again with the id");
+    hand_over(&world, "users/new/link", "old").await;
+    assert_eq!([create(&world.token("old")).await, create(&world.token("new")).await], [201, 401]);
+}
+
+#[tokio::test]
+async fn a_former_id_that_was_used_before_the_upgrade_stops_exports_and_erasures_until_it_is_linked_again() {
+    let world = World::at_cluster_version(6).await;
+    for user in ["jsmith", "john", "jane"] {
+        post(&world, user, "me/calendar", json!({})).await;
+    }
+    let key = as_admin(&world, "POST", "keys", json!({"name": "Jane", "user_id": "jsmith"})).await;
+    hand_over(&world, "users/jsmith/link", "john").await;
+    assert_eq!(world.ask("GET", "/api/me", Some(&world.token("jsmith")), None).await.status, 401);
+    // The key stands in for Jane's token, which an earlier release accepted.
+    let hers = world.meeting(&text(&key["key"]), &json!({"meeting_name": "Her appraisal"})).await;
+    world.directory.propose(None, Command::SetClusterVersion { version: 7 }).await.expect("a known version");
+
+    let (john, admin) = (world.token("john"), world.token_with("root", "campus_123", Some("admin")));
+    for (method, path, token) in [
+        ("GET", "/api/me/export", &john),
+        ("DELETE", "/api/me", &john),
+        ("GET", "/api/people/john/export", &admin),
+        ("DELETE", "/api/people/jsmith", &admin),
+    ] {
+        assert_eq!(world.ask(method, path, Some(token), None).await.code(), "CONFLICT", "{method} {path}");
+    }
+    hand_over(&world, "users/jsmith/link", "jane").await;
+    assert!(!get(&world, "john", "me/export").await.to_string().contains("Her appraisal"));
+    succeed(&world, "DELETE", "me", Some(&john), Value::Null).await;
+    assert_eq!(hosts(&world, "jane", &hers).await, 200);
 }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
+use crate::support::mail::{letters, personal_link};
 use crate::support::{World, request};
 use axum::http::StatusCode;
 use plenary_api::settings::Settings;
@@ -51,7 +52,8 @@ async fn an_invitation_has_the_host_title_time_and_link() {
 
     let mails = outbox(&world, "campus_123", "").await["data"].clone();
     let to = |address| mails.as_array().unwrap().iter().find(|mail| mail["mail"]["to"] == address).unwrap();
-    let to_bob = to("bob@example.org")["mail"]["text"].as_str().unwrap();
+    let sent = letters(&world);
+    let to_bob = sent.iter().find(|mail| mail["to"] == "bob@example.org").unwrap()["text"].as_str().unwrap();
     assert!(
         to_bob.contains("Sign in to join it") && !to_bob.contains("#invitation="),
         "Bob is a user, so his link has no token: {to_bob}"
@@ -90,11 +92,9 @@ async fn an_email_is_in_the_language_of_its_recipient_or_else_of_its_sender() {
     let id = world.meeting(&host, &meeting).await;
     invite(&world, &host, &id, "", json!([{"user_id": "bob"}, {"user_id": "dan"}, "cyd@example.org"])).await;
 
-    let mails = outbox(&world, "campus_123", "").await["data"].clone();
-    let to = |address: &str, part: &str| {
-        let mail = mails.as_array().unwrap().iter().find(|mail| mail["mail"]["to"] == address).unwrap();
-        mail["mail"][part].as_str().unwrap()
-    };
+    let mails = letters(&world);
+    let to =
+        |address: &str, part: &str| mails.iter().find(|mail| mail["to"] == address).unwrap()[part].as_str().unwrap();
     assert_eq!(to("bob@example.org", "subject"), "Invitation: <b>{host}");
     for address in ["cyd@example.org", "dan@example.org"] {
         let (text, html) = (to(address, "text"), to(address, "html"));
@@ -156,15 +156,13 @@ async fn an_invitation_to_an_encrypted_meeting_says_that_its_link_is_not_enough(
 
 #[tokio::test]
 async fn user_input_is_escaped_in_mail() {
-    let mut settings = World::new().settings;
-    settings.url = Some("https://meet.example.org/".to_owned());
-    let world = World::with(settings);
+    let world = World::new();
     let host = world.token("host");
     let name = "<b>Standup</b>\r\nBcc: eve@example.org";
     let id = world.meeting(&host, &json!({"meeting_name": name, "meeting_start_time": "2030-03-25T09:00:00Z"})).await;
     let people = json!([{"email": "cyd@example.org"}]);
     invite(&world, &host, &id, "<script>alert(\"hello\")</script>", people).await;
-    let mail = outbox(&world, "campus_123", "").await["data"][0]["mail"].clone();
+    let mail = letters(&world).remove(0);
     assert_eq!(mail["subject"], "Invitation: <b>Standup</b> Bcc: eve@example.org");
     let html = mail["html"].as_str().unwrap();
     assert!(html.contains("&lt;script&gt;alert(&quot;hello&quot;)&lt;/script&gt;"), "{html}");
@@ -214,18 +212,13 @@ async fn the_link_in_an_invitation_admits_people_without_an_account() {
     world.ask("POST", &format!("/api/meeting/{id}/start"), Some(&host), None).await;
     let people = json!([{"email": "cyd@example.org", "role": "presenter"}, {"email": "dan@example.org"}]);
     let added = invite(&world, &host, &id, "", people).await.json();
-    let invitation = async |to: &str| {
-        let mails = outbox(&world, "campus_123", "").await["data"].clone();
-        let mail = mails.as_array().unwrap().iter().find(|mail| mail["mail"]["to"] == to).unwrap().clone();
-        let text = mail["mail"]["text"].as_str().unwrap().to_owned();
-        text.split_once("#invitation=").unwrap().1.split_whitespace().next().unwrap().to_owned()
-    };
+    let invitation = |to: &str| letters(&world).iter().find(|mail| mail["to"] == to).and_then(personal_link).unwrap();
     let join_as = async |who: Option<&str>, meeting: &str, invitation: &str| {
         let body = json!({"participant_name": "Cyd", "invitation": invitation});
         world.ask("POST", &format!("/api/meeting/{meeting}/join"), who, Some(&body)).await
     };
     let join = async |meeting: &str, invitation: &str| join_as(None, meeting, invitation).await;
-    let (cyd, dan) = (invitation("cyd@example.org").await, invitation("dan@example.org").await);
+    let (cyd, dan) = (invitation("cyd@example.org"), invitation("dan@example.org"));
     for _ in 0..2 {
         let joined = join(&id, &cyd).await;
         assert_eq!(joined.status, StatusCode::OK, "{}", joined.text);
@@ -261,8 +254,7 @@ async fn people_who_joined_by_link_are_deleted_by_their_address() {
     let host = world.token("host");
     let id = world.meeting(&host, &json!({"meeting_name": "M"})).await;
     invite(&world, &host, &id, "", json!(["cyd@example.org"])).await;
-    let text = outbox(&world, "campus_123", "").await["data"][0]["mail"]["text"].as_str().unwrap().to_owned();
-    let invitation = text.split_once("#invitation=").unwrap().1.split_whitespace().next().unwrap();
+    let invitation = personal_link(&letters(&world)[0]).unwrap();
     let body = json!({"participant_name": "Cyd", "invitation": invitation});
     let join = async || world.ask("POST", &format!("/api/meeting/{id}/join"), None, Some(&body)).await;
     assert_eq!(join().await.status, StatusCode::OK);

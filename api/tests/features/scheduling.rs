@@ -5,6 +5,7 @@
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 
+use crate::support::mail::letters;
 use crate::support::{Answer, World, request};
 
 /// Adds users to the directory.
@@ -173,14 +174,12 @@ async fn invitees_need_no_password_even_after_an_occurrence_was_moved() {
     assert_eq!(moved.status, StatusCode::OK, "{}", moved.text);
     post("start", Some(&host), json!({})).await;
 
-    let admin = world.token_with("root", "campus_123", Some("admin"));
-    let outbox = world.ask("GET", "/api/outbox", Some(&admin), None).await;
-    assert!(!outbox.text.contains("mitochondria"));
-    let mails = outbox.json()["data"].as_array().unwrap().clone();
-    let to_cyd: Vec<&Value> = mails.iter().filter(|mail| mail["mail"]["to"] == "cyd@x.org").collect();
+    let mails = letters(&world);
+    assert!(!json!(mails).to_string().contains("mitochondria"));
+    let to_cyd: Vec<&Value> = mails.iter().filter(|mail| mail["to"] == "cyd@x.org").collect();
     assert_eq!(to_cyd.len(), 2, "the invitation and the change");
     for mail in to_cyd {
-        let link = mail["mail"]["text"].as_str().unwrap().split_whitespace().find(|word| word.contains("#invitation="));
+        let link = mail["text"].as_str().unwrap().split_whitespace().find(|word| word.contains("#invitation="));
         let joined = post("join", None, json!({"participant_name": "Cyd", "invitation": link.unwrap()})).await;
         assert_eq!(joined.status, StatusCode::OK, "{}", joined.text);
     }

@@ -39,6 +39,8 @@ pub(crate) fn is_of(kind: Kind, &Credential { secret, owner, .. }: &Credential) 
         | Kind::Ticket
         // It admits nobody by itself. `Step::Register` uses it, and checks its end.
         | Kind::ConfirmationLink
+        // It gives nothing without its user's session: `features::profiles::saml::addresses`.
+        | Kind::AddressLink
         // The launch uses it up: `lti::revoking_a_registration_ends_its_logins_and_pages`.
         | Kind::LtiLogin
         // The sign-in uses it up: `features::profiles::single_sign_on::a_wrong_state_is_refused`.

@@ -146,6 +146,8 @@ pub(crate) enum Step {
     ForgetPassword(Person),
     ChangePassword(Person),
     SetUserType(Person, &'static str),
+    /// An administrator confirms the name in a provider's held sign-in.
+    ConfirmName(Person),
     /// Saves the random policy with this seed.
     SetPolicy(u64),
     MakeSecrets(Person),
@@ -287,6 +289,7 @@ impl School {
             Step::ForgetPassword(who) => self.forget_password(who).await,
             Step::ChangePassword(who) => self.change_password(who).await,
             Step::SetUserType(who, user_type) => self.set_user_type(who, user_type).await,
+            Step::ConfirmName(who) => self.confirm_name(who).await,
             Step::SetPolicy(seed) => self.set_policy(seed).await,
             Step::MakeSecrets(who) => self.make_secrets(who).await,
             Step::MakeFeed(who) => self.make_feed(who).await,

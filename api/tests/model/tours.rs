@@ -61,7 +61,8 @@ tours! {
     secrets_follow_their_makers_role in Single: [
         SignIn(Federated), SetUserType(Federated, "admin"), MakeSecrets(Federated), SetUserType(Federated, "teacher"),
         SetUserType(Federated, "admin"), SignOutAtProvider(Federated), DisableByProvider(Federated),
-        EnableByProvider(Federated), MakeSecrets(ExternalAdmin), SetUserType(ExternalAdmin, "teacher"),
+        EnableByProvider(Federated), ConfirmName(Federated),
+        MakeSecrets(ExternalAdmin), SetUserType(ExternalAdmin, "teacher"),
         SetUserType(Member, "admin"), MakeSecrets(Member), SetUserType(Member, "teacher"), MakeSecrets(Admin),
         MakeFeed(Admin), Revoke(Admin), Disable(External), Erase(External), Enable(External), Remove(Member),
         SetPolicy(0),

@@ -131,6 +131,7 @@ pub(crate) async fn actual() -> Table {
     // Single sign-on needs a provider and a reset email needs a mail server, so the tests in `profiles` cover those.
     let paths = paths.filter(|path| !path.starts_with("/api/auth/sso/") && *path != "/api/auth/reset/request");
     let paths = paths.filter(|path| *path != "/api/auth/ldap/test");
+    let paths = paths.filter(|path| !path.starts_with("/api/me/emails/") && *path != "/api/users/{user_id}/confirm");
     // Only a platform's meeting has documents, so the tests in `bigbluebutton` cover those.
     let paths = paths.filter(|path| !path.contains("/{document_id}"));
     // No caller here is an application or its user, so the tests in `join_links` cover those.

@@ -372,6 +372,10 @@ macro_rules! for_each_table {
             170 since 6: linked_ids: Table<(TenantId, UserId), Arc<[UserId]>> => kept,
             /// The people of archives who are not in the user directory, by their list. A row goes with their last archive.
             171 since 6: archived_names: Table<((TenantId, u32), UserId), crate::state::ArchivedPerson> => kept,
+            /// See [`State::contested_links`].
+            172 since 7: contested_links: Table<(TenantId, UserId), ()> => kept,
+            /// The pseudonyms of the users of identity providers who have erased themselves.
+            173 since 7: self_erasures: Table<u64, ()> => kept,
             /// The rows of these two tables are deleted when their meeting ends.
             180 since 4: streams: Table<MeetingId, Arc<crate::state::Stream>> => kept,
             181 since 4: stream_consents: Table<(MeetingId, ParticipantId), crate::state::features::streams::consents::StreamConsent> => kept,

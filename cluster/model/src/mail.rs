@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::{InvitationId, MailId, Meeting, MeetingId, TenantId, Timestamp, UserId, WebhookId};
 
-/// How long the link in a password reset email is valid, from [`Mail::written_at`].
+/// How long the link in an email that resets a password or confirms an address is valid, from [`Mail::written_at`].
 pub const RESET_MAIL_LIFETIME: Duration = Duration::from_hours(1);
 
 /// An email to one address.
@@ -33,11 +33,12 @@ pub struct Mail {
 }
 
 impl Mail {
-    /// The sender: the inviting user for an invitation, or the meeting's creator for a change or cancellation.
+    /// The sender: the inviting user for an invitation, or the meeting's creator for a change or cancellation. A
+    /// user who confirms an address sends the email themselves.
     #[must_use]
     pub fn sender(&self) -> Option<&UserId> {
         match &self.kind {
-            MailKind::Invitation { from, .. } => Some(from),
+            MailKind::Invitation { from, .. } | MailKind::AddressConfirmation { user: from } => Some(from),
             MailKind::Cancellation { meeting } | MailKind::Change { before: meeting } => Some(&meeting.creator),
             MailKind::AccountInvitation { .. }
             | MailKind::Reminder { .. }
@@ -56,7 +57,10 @@ impl Mail {
             | MailKind::Change { .. }
             | MailKind::Confirmation { .. }
             | MailKind::Cancellation { .. } => Some(self.meeting),
-            MailKind::AccountInvitation { .. } | MailKind::Webhook { .. } | MailKind::PasswordReset { .. } => None,
+            MailKind::AccountInvitation { .. }
+            | MailKind::AddressConfirmation { .. }
+            | MailKind::Webhook { .. }
+            | MailKind::PasswordReset { .. } => None,
         }
     }
 }
@@ -122,6 +126,8 @@ pub enum MailKind {
         /// The [`super::Account::password_revision`] of the password that the link replaces.
         password_revision: u64,
     },
+    /// Has a link with which a user proves that the address from their identity provider is theirs.
+    AddressConfirmation { user: UserId },
     /// Tells an administrator that a webhook has stopped working.
     Webhook { webhook: WebhookId, problem: WebhookProblem },
 }

@@ -16,9 +16,16 @@ pub struct Profile {
     pub browser_language: Option<String>,
     /// Whether `issuer` was asked for a persistent id. Asking for another kind would give its users other ids.
     pub has_persistent_id: bool,
+    /// The addresses from `issuer` that count only once the user or an administrator has confirmed them.
+    pub unconfirmed_emails: Vec<String>,
+    /// The name in a sign-in that was refused, because the id may have passed to another person.
+    pub unconfirmed_name: Option<String>,
 }
 
 impl Profile {
     /// The first cluster version that can store [`Self::has_persistent_id`].
     pub const PERSISTENT_IDS_SINCE_VERSION: u8 = 6;
+
+    /// The first cluster version that stores what is unconfirmed.
+    pub const CONFIRMATIONS_SINCE_VERSION: u8 = 7;
 }

@@ -33,6 +33,11 @@ impl Config {
         for key in settings.keys() {
             *key.split('.').fold(&mut nested, |section, part| &mut section[part]) = values[*key].clone();
         }
+        // In the form that nodes pass on, this value says that the operator has not set the key.
+        let saml = nested.pointer_mut("/auth/saml").and_then(Value::as_array_mut);
+        for section in saml.into_iter().flatten().filter_map(Value::as_object_mut) {
+            section.retain(|key, value| key != "trust_emails" || *value != Value::Bool(true));
+        }
         let written = Entry::from_json(nested, &Place::Variable(Arc::from(source)));
         let (inherited, _): (Self, _) = read::read(&written).map_err(ConfigError::Parse)?;
         for setting in settings.values() {
@@ -115,6 +120,21 @@ mod tests {
         let config = inherited("", &first.inheritable_values()).expect("good values");
         assert_eq!((config.auth.ldap.urls.len(), config.auth.ldap.bind_password.0.as_str()), (2, "s"));
         assert_eq!(config.shared_settings(), first.shared_settings());
+    }
+
+    #[test]
+    fn only_an_operators_trust_in_saml_addresses_is_inherited() {
+        let section = "http.url = 'https://meet.example.org'\n[[auth.saml]]\nmetadata = 'https://id.example.org'\n";
+        for (key, passed_on, expected) in [
+            // This is also what a node of 0.6.0 passes on, and what its followers have stored.
+            ("", json!(true), None),
+            ("trust_emails = true", json!("true"), Some(true)),
+            ("trust_emails = false", json!(false), Some(false)),
+        ] {
+            let values = load(&format!("{section}{key}")).expect("a good file").inheritable_values();
+            assert_eq!(values["auth.saml"][0]["trust_emails"], passed_on);
+            assert_eq!(inherited("", &values).expect("good values").auth.saml[0].trust_emails, expected);
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Checks the identity providers for single sign-on: reads what they publish, but signs nobody in.
+//! Checks the identity providers for single sign-on and tokens: reads what they publish, but signs nobody in.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -11,7 +11,7 @@ use x509_parser::parse_x509_certificate;
 
 use super::answer_in_time;
 use super::finding::Finding;
-use crate::config::Config;
+use crate::config::{Config, Issuer};
 use crate::features::accounts;
 
 const CHECK: &str = "single_sign_on";
@@ -28,7 +28,10 @@ pub(super) async fn check(config: &Config, now: Timestamp) -> Vec<Finding> {
         join_all(open_id.iter().map(|provider| check_open_id(provider))),
         join_all(saml.iter().map(|provider| check_saml(provider, now))),
     );
-    [open_id, saml].concat()
+    let refusals = config.auth.issuers.iter().filter_map(Issuer::refusal);
+    let refusals =
+        refusals.map(|problem| Finding::from_message("issuers", &problem, "requests with these tokens get 401"));
+    [open_id, saml, refusals.collect()].concat()
 }
 
 async fn check_open_id(provider: &Provider) -> Finding {
@@ -94,6 +97,21 @@ mod tests {
     fn a_certificate_that_expires_soon_needs_a_successor() {
         assert_faults(&[judge_certificates("school", &[expiring(1)], NOW)], &["Warning…school…replace it"]);
         assert_faults(&[judge_certificates("school", &[expiring(1), expiring(6)], NOW)], &[]);
+    }
+
+    #[tokio::test]
+    async fn published_keys_without_issuer_or_audience_are_a_problem() {
+        for (issuer, audience, expected) in [
+            ("", "", &["Problem issuers…keys.json…set `issuer`…and `audience`"][..]),
+            ("school", "", &["Problem issuers…keys.json…set `audience`"]),
+            ("", "plenary", &["Problem issuers…keys.json…set `issuer`"]),
+            ("school", "plenary", &[]),
+        ] {
+            let [jwks, issuer, audience] = ["keys.json", issuer, audience].map(str::to_owned);
+            let mut config = Config::default();
+            config.auth.issuers = vec![Issuer { jwks, issuer, audience, ..Issuer::default() }];
+            assert_faults(&check(&config, NOW).await, expected);
+        }
     }
 
     #[tokio::test]

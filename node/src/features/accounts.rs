@@ -32,6 +32,8 @@ const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 pub(crate) struct KeySource {
     source: String,
     keys: PublishedKeys,
+    /// See [`config::Issuer::refusal`].
+    refusal: Option<String>,
 }
 
 /// Builds the issuers of a configuration, and lists the key sets that must be kept up to date for them.
@@ -42,7 +44,7 @@ pub(crate) fn issuers(auth: &config::Auth) -> Result<(Vec<Issuer>, Vec<KeySource
             Keys::Shared(one.secret.0.as_bytes().to_vec())
         } else {
             let keys = PublishedKeys::default();
-            published.push(KeySource { source: one.jwks.clone(), keys: keys.clone() });
+            published.push(KeySource { source: one.jwks.clone(), keys: keys.clone(), refusal: one.refusal() });
             Keys::Published(keys)
         };
         issuer(one, &one.algorithm, keys)
@@ -73,8 +75,8 @@ pub(crate) fn providers(auth: &config::Auth, clock: &Clock) -> Result<Vec<Arc<Pr
 fn issuer(one: &config::Issuer, algorithm: &str, keys: Keys) -> Result<Issuer> {
     let config::Claims { user, tenant, name, email, user_type } = one.claims.clone();
     let claims = ClaimNames { user, tenant, name, email, user_type };
-    let [iss, aud] = [&one.issuer, &one.audience].map(|text| Some(text.as_str()).filter(|text| !text.is_empty()));
-    let issuer = Issuer::new(algorithm, keys, iss, aud, claims);
+    let iss = Some(one.issuer.as_str()).filter(|text| !text.is_empty());
+    let issuer = Issuer::new(algorithm, keys, iss, one.required_audience(), claims);
     let issuer = issuer.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?;
     let mapping = config::mapping(&one.admins, &one.roles, one.require_role);
     let issuer = issuer.with_mapping(mapping.map_err(|error| anyhow::anyhow!("`auth.issuers`: {error}"))?);
@@ -91,7 +93,10 @@ fn issuer(one: &config::Issuer, algorithm: &str, keys: Keys) -> Result<Issuer> {
 }
 
 /// Fetches an issuer's keys periodically, and when a token has an unknown key.
-pub(crate) async fn refresh_keys(KeySource { source, keys }: KeySource, cancelled: CancellationToken) {
+pub(crate) async fn refresh_keys(KeySource { source, keys, refusal }: KeySource, cancelled: CancellationToken) {
+    if let Some(problem) = refusal {
+        tracing::warn!(problem, "an issuer lacks `issuer` or `audience`");
+    }
     let mut extra = ExtraFetches::new(Instant::now());
     let refresh = async {
         loop {

@@ -20,7 +20,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures_util::future::{BoxFuture, join_all};
-use plenary_api::auth::Attributes;
+use plenary_api::auth::{Attributes, EmailTrust};
 use plenary_api::ports::ldap::{Ldap, LdapCause, LdapError, LdapUser, MayTry};
 use plenary_directory::model::TenantId;
 use reqwest::Url;
@@ -120,6 +120,10 @@ impl Ldap for LdapServers {
         &self.tenant
     }
 
+    fn email_trust(&self) -> EmailTrust {
+        EmailTrust::of_setting(self.config.trust_emails)
+    }
+
     fn authenticate<'a>(
         &'a self,
         name: &'a str,
@@ -158,7 +162,8 @@ async fn verify(
     connection.check_password(&entry.dn, password).await.map_err(about_user)?;
     let roles = Roles::read(connection).await?;
     let groups = groups::of_user(connection, &entry).await?;
-    let addresses = entry.texts(&config.attributes.email).into_iter().filter(|_| config.trust_emails).collect();
+    let addresses =
+        entry.texts(&config.attributes.email).into_iter().filter(|_| config.trust_emails != Some(false)).collect();
     let sent = Attributes { roles: BTreeSet::new(), groups: groups::comparable(&groups), addresses };
     let hidden_status = connection.hidden_status(&entry).await;
     let text = |attribute: &str| entry.texts(attribute).into_iter().next();

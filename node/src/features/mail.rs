@@ -286,7 +286,9 @@ impl Mailer {
         {
             return Outcome::Dropped("the reminder was too late".to_owned());
         }
-        if matches!(mail.kind, MailKind::PasswordReset { .. }) && now > add(mail.written_at, RESET_MAIL_LIFETIME) {
+        if matches!(mail.kind, MailKind::PasswordReset { .. } | MailKind::AddressConfirmation { .. })
+            && now > add(mail.written_at, RESET_MAIL_LIFETIME)
+        {
             return Outcome::Dropped("its link has expired".to_owned());
         }
         if meeting_of(state, mail).is_some_and(|meeting| is_over(meeting, now)) {

@@ -58,6 +58,8 @@ export interface Routes {
   "DELETE api/me/calendar": null;
   "GET api/me/calendar": CalendarFeed;
   "POST api/me/calendar": CreatedCalendarFeed;
+  "POST api/me/emails/confirm": null;
+  "POST api/me/emails/request": null;
   "GET api/me/export": PersonalData;
   "DELETE api/me/room": null;
   "POST api/me/room": PersonalRoom;
@@ -254,6 +256,7 @@ export interface Routes {
   "GET api/usage/meetings": MeetingUsage[] & { next_cursor?: string };
   "GET api/usage/users": UserUsage[] & { next_cursor?: string };
   "GET api/users": TenantUsers & { next_cursor?: string };
+  "POST api/users/{}/confirm": null;
   "POST api/users/{}/disable": Revocations;
   "POST api/users/{}/enable": null;
   "POST api/users/{}/link": LinkedUser;
@@ -656,6 +659,8 @@ export interface CurrentUser {
   sends_mail: boolean;
   /** The IANA time zone in which times are shown; `null` follows the browser. */
   timezone: string | null;
+  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
+  unconfirmed_emails?: string[];
   user_id: string;
   user_type: string | null;
 }
@@ -3362,6 +3367,10 @@ export interface TenantUser {
   linked_user_ids?: string[];
   name: string;
   sign_in: SignInMethod;
+  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
+  unconfirmed_emails?: string[];
+  /** The name in a sign-in that was refused, because the user's id may have passed to another person. */
+  unconfirmed_name?: string;
   /** Present if nobody is known to vouch for the name. */
   unverified?: boolean;
   user_id: string;

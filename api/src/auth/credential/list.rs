@@ -8,6 +8,7 @@ use plenary_directory::state::{Action, Secret, State};
 
 use super::Form::{Derived, Foreign, Lasting, Signed, Stored};
 use super::{Declaration, End, Holder, Issuer, was_disabled, was_erased};
+use crate::auth::address_link::AddressLink;
 use crate::auth::join_link::LinkToken;
 use crate::auth::key::{has_lasting_links, has_usable_key, is_usable};
 use crate::auth::lti::Launch;
@@ -96,6 +97,7 @@ credentials! {
     /// From `plenary token user`.
     UserToken(user: &'a User): Person, Cluster, Signed(USER) => {
         Disabling => state.is_disabled(&user.tenant, &user.id),
+        Linking => state.is_closed(&user.tenant, &user.id),
     }
 
     /// A sign-in with the password of a built-in account.
@@ -117,6 +119,7 @@ credentials! {
         SignOut => token.labels.iter().any(|label| state.is_signed_out(*label, token.revision))
             || state.has_session_ended(&user.tenant, &user.id, session.key),
         Disabling => state.is_disabled(&user.tenant, &user.id),
+        Linking => state.is_closed(&user.tenant, &user.id),
         Inactivity => state.is_idle(&user.tenant, session.active_at, now),
     }
 
@@ -179,6 +182,12 @@ credentials! {
         Withdrawal => !meeting.is_open_for_registration(),
     }
 
+    /// The link in an email that confirms an address from an identity provider.
+    AddressLink(link: &'a AddressLink): Person, Cluster, Signed("plenary-address") => {
+        Disabling => state.is_disabled(&link.tenant, &link.user),
+        Withdrawal => !state.is_unconfirmed_address(&link.tenant, &link.user, &link.email),
+    }
+
     /// The invitation link that bypasses a meeting's password.
     PasswordLink(secret: &'a str, meeting: &'a Meeting, tokens: &'a Tokens): Bearer, Host, Derived(INVITATIONS) => {
         Revocation => !tokens.is_password_link_of(meeting, secret),
@@ -192,6 +201,7 @@ credentials! {
         }),
         Erasure => state.participant(link.meeting, link.participant).is_none_or(|record| record.link.is_none()),
         Disabling => state.disabled_at(&user.tenant, &user.id) >= Some(link.revision),
+        Linking => state.is_closed(&user.tenant, &user.id),
     }
 
     /// The token of an LTI room's page. Erasure does not end it, since the platform can launch the user again.
@@ -199,6 +209,7 @@ credentials! {
         KeyRevocation => !is_usable(state, launch.key, now),
         Disabling => state.is_disabled(tenant, user)
             || launch.revision.is_some_and(|since| state.disabled_at(tenant, user) > Some(since)),
+        Linking => state.is_closed(tenant, user),
     }
 
     /// Downloads one file of the chat.

@@ -5,7 +5,7 @@ use std::io;
 use oauth2::RequestTokenError;
 use oauth2::basic::{BasicErrorResponse, BasicErrorResponseType};
 
-use crate::auth::{SamlFailure, TokenError};
+use crate::auth::{SamlFailure, TokenError, User};
 use crate::ports::ldap::{LdapCause, LdapError};
 
 /// Why a single sign-on failed.
@@ -83,6 +83,16 @@ pub(crate) enum SignInError {
     NoRole,
     #[error("this user is disabled: ask an administrator to enable them")]
     Disabled,
+    #[error(
+        "your user id at the provider is closed on this server, because it was linked to another: sign in as the user \
+         who continues, or ask your administrator for another id at the provider"
+    )]
+    ClosedId,
+    #[error(
+        "your user id at the provider belonged to somebody with another name and address: ask your administrator to \
+         confirm your name under Admin › Users, or to erase the former user"
+    )]
+    Held(Box<User>),
     #[error("{0}")]
     Ldap(LdapError),
 }
@@ -108,6 +118,8 @@ impl SignInError {
             Self::ReservedId => "reserved_id",
             Self::NoRole => "no_role",
             Self::Disabled => "disabled",
+            Self::ClosedId => "closed_id",
+            Self::Held(_) => "held",
             Self::Ldap(error) => error.cause.code(),
         }
     }

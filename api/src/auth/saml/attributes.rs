@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{SamlFailure, SamlProvider, select};
 use crate::auth::claims::Claims;
-use crate::auth::mapping::{Attributes, Mapped, Mapping, NoRole, can_be_user_type};
+use crate::auth::mapping::{Attributes, EmailTrust, Mapped, Mapping, NoRole, can_be_user_type};
 use crate::auth::report::{Received, Report};
 use crate::auth::token::TokenError;
 use crate::auth::user::ADMIN;
@@ -110,7 +110,7 @@ pub struct SamlAttributes {
 /// Which kind of NameID a provider is asked for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum NameIdPolicy {
-    /// A persistent one, if the provider is Keycloak and no user gets another id because of that.
+    /// A persistent one, unless a user gets another id because of that.
     #[default]
     Automatic,
     Persistent,
@@ -126,14 +126,12 @@ pub struct SamlUsers {
     /// `None` for the default tenant.
     pub tenant: Option<TenantId>,
     pub mapping: Mapping,
-    /// Whether email addresses are left out, because users can choose them.
-    pub ignores_emails: bool,
+    pub email_trust: EmailTrust,
 }
 
 impl SamlProvider {
-    /// Whether an id may be an address that its user has chosen.
-    pub(crate) const fn has_untrusted_ids(&self) -> bool {
-        self.users.ignores_emails
+    pub(crate) const fn email_trust(&self) -> EmailTrust {
+        self.users.email_trust
     }
 }
 
@@ -157,7 +155,7 @@ impl SamlUsers {
             let problem =
                 "the provider was asked for a persistent NameID, but sent an id that could pass to another person";
             let fix = "let it send a persistent NameID (in Keycloak, turn off Force name ID format), or to set \
-                `name_id = \"any\"` in `auth.saml`";
+                `attributes.user` in `auth.saml` to an attribute that is never reused";
             return Err(SamlFailure::new("reusable_id", problem, fix));
         }
         if is_reusable {
@@ -184,6 +182,7 @@ impl SamlUsers {
             SamlFailure::new("no_role", "you have no role or group that gives access to this server".to_owned(), fix)
         })?;
         mapped.user.name = name.or_else(|| mapped.user.email.clone()).or_else(|| Some(id.to_owned()));
+        mapped.has_reusable_id = is_reusable;
         Ok(mapped)
     }
 
@@ -222,7 +221,7 @@ impl SamlUsers {
     }
 
     fn addresses(&self, sent: &Sent<'_>, report: &mut Report) -> BTreeSet<String> {
-        if self.ignores_emails {
+        if self.email_trust == EmailTrust::None {
             report.inform("email_ignored", "email addresses are ignored, because `trust_emails` is false");
             return BTreeSet::new();
         }
@@ -342,8 +341,8 @@ fn warn_of_reuse(source: &str, sent: &Sent<'_>, report: &mut Report) {
     let (code, what) =
         if is_address { ("id_is_address", "is an email address") } else { ("id_is_reusable", "may be a username") };
     let message = format!(
-        "the user id in `{source}` {what}, so its next owner inherits the user's meetings, and a user who changes it \
-         loses them: set `name_id = \"persistent\"` in `auth.saml`, or `attributes.user` to an attribute that is never \
+        "the user id in `{source}` {what}, so a user who changes it loses their meetings, and its next owner is told \
+         apart only by their name and address: set `name_id = \"persistent\"` in `auth.saml`, or `attributes.user` to an attribute that is never \
          reused. That changes the ids of existing users, so link each to their new user"
     );
     report.warn(code, message);

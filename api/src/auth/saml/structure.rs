@@ -93,7 +93,12 @@ fn check_status(response: &Node) -> Result<(), SamlFailure> {
     let messages = select(status, &["StatusMessage"]).into_iter().map(|message| message.text.trim());
     let said = quote(names.chain(messages).collect::<Vec<_>>().join(", "));
     let problem = format!("the provider refused the sign-in ({said})");
-    Err(SamlFailure::new("refused", problem, "check whether you have access to this application"))
+    let fix = if codes.iter().any(|code| code.ends_with(":InvalidNameIDPolicy")) {
+        "let it send a persistent NameID, or to set `attributes.user` in `auth.saml` to an attribute that is never reused"
+    } else {
+        "check whether you have access to this application"
+    };
+    Err(SamlFailure::new("refused", problem, fix))
 }
 
 /// SAML Core §5.4: a signature has one reference, to the element that contains it, and at most two transforms.

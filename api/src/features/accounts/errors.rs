@@ -35,6 +35,14 @@ impl From<AccountRejection> for Problem {
                 INVITATIONS_CAP,
                 "there are too many open invitations: revoke some with DELETE /api/auth/invitations/:id",
             ),
+            AccountRejection::NothingToConfirm => Self::new(
+                Code::NotFound,
+                "the user has no such unconfirmed address or name: take it from GET /api/me or GET /api/users",
+            ),
+            AccountRejection::TooManyAddressLinks => Self::new(
+                Code::Conflict,
+                "you have requested three links within an hour: use one of them, or try again later",
+            ),
             AccountRejection::TooManySignOuts => Self::new(
                 Code::Conflict,
                 "identity providers have ended too many sessions in the last 13 hours: disable the user instead",

@@ -174,9 +174,15 @@ pub(crate) fn with_known_name(state: &State, user: User) -> User {
 
 /// Adds the user to the directory, so that others can find them. A failure does not affect the request.
 pub(crate) async fn remember(app: &App, user: &User) {
-    if !user.is_member() {
-        return;
+    // Keep the stored entry if the caller has no email address, as with an API key that acts as a user.
+    let is_new = || app.directory().read_local().person(&user.tenant, &user.id).is_none();
+    if user.is_member() && (user.email.is_some() || is_new()) {
+        store(app, user).await;
     }
+}
+
+/// Like [`remember`], but also for a guest, and a user without an address loses the stored ones.
+pub(crate) async fn store(app: &App, user: &User) {
     let state = app.directory().read_local();
     let known = state.person(&user.tenant, &user.id);
     // A role with consequences changes when a token is authenticated, where an outdated session can be told apart.
@@ -194,10 +200,6 @@ pub(crate) async fn remember(app: &App, user: &User) {
         image: user.picture.clone(),
         seen_at: Timestamp::default(),
     };
-    // Keep the stored entry if the caller has no email address, as with an API key that acts as a user.
-    if known.is_some() && person.email.is_none() {
-        return;
-    }
     if known.is_some_and(|known| Person { seen_at: person.seen_at, ..known.clone() } == person) {
         return;
     }

@@ -47,6 +47,12 @@ pub(crate) struct TenantUser {
     /// The other ids of the same person, which are exported and erased with this one. Absent if there are none.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     linked_user_ids: Vec<UserId>,
+    /// The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unconfirmed_emails: Vec<String>,
+    /// The name in a sign-in that was refused, because the user's id may have passed to another person.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unconfirmed_name: Option<String>,
 }
 
 /// How a user signs in: with the `password` of an account, or with a token of an identity `provider` or an application.
@@ -89,14 +95,17 @@ impl TenantUser {
             unverified: false,
             application: id.integration_name().map(str::to_owned),
             linked_user_ids: state.linked_ids(tenant, id).iter().filter(|other| *other != id).cloned().collect(),
+            unconfirmed_emails: state.withheld_addresses(tenant, id),
+            unconfirmed_name: state.profile(tenant, id).and_then(|profile| profile.unconfirmed_name.clone()),
         }
     }
 
     /// `wanted` are the words of `text`. An id must be given in full, or as its application knows it.
     fn matches(&self, text: &str, wanted: &[String]) -> bool {
         let prefix = self.user_id.as_str().strip_suffix(text);
-        let texts = [Some(&self.name), self.email.as_ref(), self.user_type.as_ref()];
-        let own: Vec<String> = texts.into_iter().flatten().flat_map(|text| words(text)).collect();
+        let texts = [Some(&self.name), self.email.as_ref(), self.user_type.as_ref(), self.unconfirmed_name.as_ref()];
+        let own: Vec<String> =
+            texts.into_iter().flatten().chain(&self.unconfirmed_emails).flat_map(|text| words(text)).collect();
         prefix.is_some_and(|prefix| prefix.is_empty() || prefix.ends_with(':'))
             || wanted.iter().all(|wanted| own.iter().any(|word| word.starts_with(wanted)))
     }

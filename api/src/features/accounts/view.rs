@@ -171,6 +171,9 @@ pub(crate) struct CurrentUser {
     pub(crate) campus_id: TenantId,
     pub(crate) name: Option<String>,
     pub(crate) email: Option<String>,
+    /// The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unconfirmed_emails: Vec<String>,
     pub(crate) user_type: Option<String>,
     /// The URL of a picture.
     pub(crate) profile_image: Option<String>,

@@ -28,7 +28,8 @@ pub(crate) fn endpoints() -> [Endpoint; 3] {
             .body(read_recipient)
             .description(
                 "For one person with two ids. The user in the body gets the meetings, invitations, meeting roles and \
-                 personal room of the user in the path. Export and erasure then cover both ids. This can't be undone.",
+                 personal room of the user in the path. Export and erasure then cover both ids, and nobody can \
+                 sign in with the former one, unless it is an account. This can't be undone.",
             ),
     ]
 }

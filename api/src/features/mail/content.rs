@@ -12,6 +12,7 @@ use super::language::{Language, fill_plain};
 use super::page::{Page, one_line};
 use super::recurrence::describe;
 use crate::auth::User;
+use crate::auth::address_link::AddressLink;
 use crate::auth::confirmation_link::ConfirmationLink;
 use crate::auth::{CodeKey, MeetingCode, ResetLink, Tokens};
 use crate::features::telephone::view::DialIn;
@@ -52,43 +53,59 @@ pub struct Writer<'a> {
     pub telephone_numbers: &'a [TelephoneNumber],
 }
 
+/// Who reads an email.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    Recipient,
+    /// Gets nothing with which they could enter a meeting or act as the recipient.
+    Administrator,
+}
+
 impl Writer<'_> {
-    /// Like [`Self::letter`], but with the links that only the recipient may see.
+    /// Creates the content of an email. `None` if what it is about no longer exists.
     #[must_use]
     pub fn letter_to_send(&self, state: &State, mail: &Mail) -> Option<RenderedEmail> {
-        if let MailKind::AccountInvitation { invitation } = &mail.kind {
-            let link = format!("{}{}", self.address.trim_end_matches('/'), self.tokens.invitation_path(*invitation));
-            let page = super::account_invitation::page(
-                Language::of(state, mail),
-                state,
-                state.invitation(*invitation)?,
-                Some(&link),
-            );
-            return Some(letter(state, mail, page));
-        }
-        if let MailKind::Confirmation { name } = &mail.kind {
-            let claims = ConfirmationLink { meeting: mail.meeting, email: mail.address.clone(), name: name.clone() };
-            let token = self.tokens.issue_confirmation(&claims, mail.written_at)?;
-            let link = format!("{}#confirm={token}", link(self.address, mail.meeting));
-            return Some(letter(
-                state,
-                mail,
-                confirmation(Language::of(state, mail), state.meeting(mail.meeting)?, Some(&link)),
-            ));
-        }
-        let MailKind::PasswordReset { user, password_revision } = &mail.kind else { return self.letter(state, mail) };
-        let account = state.account(&mail.tenant, user)?;
-        let link = ResetLink { replaces: *password_revision, ..ResetLink::new(account) };
-        let (path, _) = self.tokens.issue_reset_link(link, mail.written_at, RESET_MAIL_LIFETIME).ok()?;
-        let link = format!("{}{path}", self.address.trim_end_matches('/'));
-        Some(letter(state, mail, super::password_reset::page(Language::of(state, mail), account, Some(&link))))
+        self.letter(state, mail, Reader::Recipient)
     }
 
-    /// Creates the content of an email as administrators may see it. `None` if what it is about no longer exists.
-    #[must_use]
-    pub fn letter(&self, state: &State, mail: &Mail) -> Option<RenderedEmail> {
+    /// Like [`Self::letter_to_send`], but without what only the recipient may see.
+    pub(super) fn letter_for_outbox(&self, state: &State, mail: &Mail) -> Option<RenderedEmail> {
+        self.letter(state, mail, Reader::Administrator)
+    }
+
+    /// The link with which the recipient proves that they have got an email that is about no invitation to a meeting.
+    fn secret_link(&self, state: &State, mail: &Mail) -> Option<String> {
+        let path = match &mail.kind {
+            MailKind::AccountInvitation { invitation } => self.tokens.invitation_path(*invitation),
+            MailKind::Confirmation { name } => {
+                let claims =
+                    ConfirmationLink { meeting: mail.meeting, email: mail.address.clone(), name: name.clone() };
+                let token = self.tokens.issue_confirmation(&claims, mail.written_at)?;
+                format!("{}#confirm={token}", link("", mail.meeting))
+            }
+            MailKind::PasswordReset { user, password_revision } => {
+                let link =
+                    ResetLink { replaces: *password_revision, ..ResetLink::new(state.account(&mail.tenant, user)?) };
+                self.tokens.issue_reset_link(link, mail.written_at, RESET_MAIL_LIFETIME).ok()?.0
+            }
+            MailKind::AddressConfirmation { user } => {
+                let link = AddressLink { tenant: mail.tenant.clone(), user: user.clone(), email: mail.address.clone() };
+                self.tokens.issue_address_link(&link, mail.written_at)?
+            }
+            MailKind::Invitation { .. }
+            | MailKind::Reminder { .. }
+            | MailKind::Change { .. }
+            | MailKind::Cancellation { .. }
+            | MailKind::Webhook { .. } => return None,
+        };
+        Some(format!("{}{path}", self.address.trim_end_matches('/')))
+    }
+
+    fn letter(&self, state: &State, mail: &Mail, reader: Reader) -> Option<RenderedEmail> {
         let language = Language::of(state, mail);
-        let about = |meeting| AboutMeeting::new(self, language, state, mail, meeting);
+        let about = |meeting| AboutMeeting::new(self, language, state, mail, meeting, reader);
+        let secret = if reader == Reader::Recipient { self.secret_link(state, mail) } else { None };
+        let secret = secret.as_deref();
         Some(match &mail.kind {
             MailKind::Invitation { from, message } => {
                 let about = about(state.meeting(mail.meeting)?);
@@ -97,10 +114,10 @@ impl Writer<'_> {
             MailKind::AccountInvitation { invitation } => letter(
                 state,
                 mail,
-                super::account_invitation::page(language, state, state.invitation(*invitation)?, None),
+                super::account_invitation::page(language, state, state.invitation(*invitation)?, secret),
             ),
             MailKind::Confirmation { .. } => {
-                letter(state, mail, confirmation(language, state.meeting(mail.meeting)?, None))
+                letter(state, mail, confirmation(language, state.meeting(mail.meeting)?, secret))
             }
             MailKind::Reminder { start } => {
                 let about = about(state.meeting(mail.meeting)?);
@@ -115,8 +132,9 @@ impl Writer<'_> {
                 about.letter(self, about.cancellation(), None, Some(Method::Cancel))
             }
             MailKind::PasswordReset { user, .. } => {
-                letter(state, mail, super::password_reset::page(language, state.account(&mail.tenant, user)?, None))
+                letter(state, mail, super::password_reset::page(language, state.account(&mail.tenant, user)?, secret))
             }
+            MailKind::AddressConfirmation { .. } => letter(state, mail, address_confirmation(language, mail, secret)),
             MailKind::Webhook { webhook, problem } => {
                 let webhook = state.webhook(&mail.tenant, *webhook)?;
                 let link = format!("{}/webhooks#{}", self.address.trim_end_matches('/'), webhook.id);
@@ -127,12 +145,12 @@ impl Writer<'_> {
 
     /// The link to the meeting, and whether it is personal. A personal link contains a token that admits a recipient
     /// who can't sign in.
-    fn link(&self, state: &State, mail: &Mail, meeting: &Meeting) -> (String, bool) {
+    fn link(&self, state: &State, mail: &Mail, meeting: &Meeting, reader: Reader) -> (String, bool) {
         let plain = link(self.address, meeting.id);
         let by_mail = User::needs_mail_link(state, meeting, &mail.address);
         match self.tokens.issue_invited(meeting.id, &mail.address).filter(|_| by_mail) {
-            Some(token) => (format!("{plain}#invitation={token}"), true),
-            None => (plain, false),
+            Some(token) if reader == Reader::Recipient => (format!("{plain}#invitation={token}"), true),
+            token => (plain, token.is_some()),
         }
     }
 }
@@ -160,21 +178,26 @@ fn confirmation(language: &'static Language, meeting: &Meeting, link: Option<&st
     let texts = &language.texts;
     let page =
         Page::new(language, &texts.confirmation_subject, "meeting", &meeting.name).line(&texts.confirmation).title();
-    let page = match link {
-        Some(link) => page.link(&texts.confirmation_link, link),
-        None => page.line(&texts.hidden_link),
-    };
-    page.line(&texts.confirmation_unwanted)
+    page.secret_link(&texts.confirmation_link, link).line(&texts.confirmation_unwanted)
+}
+
+/// The email that confirms an address from an identity provider. Its user may have entered anybody's, so it has only our
+/// words.
+fn address_confirmation(language: &'static Language, mail: &Mail, link: Option<&str>) -> Page {
+    let texts = &language.texts;
+    let page = Page::new(language, &texts.address_subject, "email", &mail.address).line(&texts.address);
+    page.secret_link(&texts.address_link, link).line(&texts.address_unwanted)
 }
 
 /// The data for an email about a meeting.
 struct AboutMeeting<'a> {
+    reader: Reader,
     language: &'static Language,
     state: &'a State,
     mail: &'a Mail,
     meeting: &'a Meeting,
     link: String,
-    /// Whether the link contains a token that identifies the recipient.
+    /// Whether the recipient's link contains a token that identifies them.
     is_personal: bool,
     code: MeetingCode,
     dial_in: Option<DialIn>,
@@ -187,11 +210,22 @@ impl<'a> AboutMeeting<'a> {
         state: &'a State,
         mail: &'a Mail,
         meeting: &'a Meeting,
+        reader: Reader,
     ) -> Self {
-        let (link, is_personal) = writer.link(state, mail, meeting);
+        let (link, is_personal) = writer.link(state, mail, meeting, reader);
         let dial_in = DialIn::new(writer.telephone_numbers, writer.codes, state, meeting)
             .filter(|_| state.address_sees_telephone_code(meeting, &mail.address));
-        Self { language, state, mail, meeting, link, is_personal, code: writer.codes.of_meeting(meeting.id), dial_in }
+        Self {
+            reader,
+            language,
+            state,
+            mail,
+            meeting,
+            link,
+            is_personal,
+            code: writer.codes.of_meeting(meeting.id),
+            dial_in,
+        }
     }
 
     fn letter(&self, writer: &Writer<'_>, page: Page, host: Option<&UserId>, method: Option<Method>) -> RenderedEmail {
@@ -201,7 +235,11 @@ impl<'a> AboutMeeting<'a> {
         let calendar = method.and_then(|method| {
             let organizer = creator.unwrap_or(writer.sender);
             let scheduling = Scheduling { method, organizer, attendee: &mail.address, written_at: mail.written_at };
-            let telephone = self.dial_in.as_ref().filter(|_| method == Method::Request).map(DialIn::for_calendar);
+            let telephone = self
+                .dial_in
+                .as_ref()
+                .filter(|_| method == Method::Request && self.reader == Reader::Recipient)
+                .map(DialIn::for_calendar);
             calendar(meeting, &Joining { link: self.link.clone(), telephone }, Some(scheduling))
                 .map(|text| (method, text))
         });
@@ -265,12 +303,18 @@ impl<'a> AboutMeeting<'a> {
     /// Adds the link. Nodes don't know the secret of an encrypted meeting, so its link is not enough to join.
     fn with_link(&self, page: Page) -> Page {
         let texts = &self.language.texts;
-        page.link(&texts.join, &self.link).lines(self.meeting.e2ee.then_some(&texts.encrypted))
+        let is_shown = self.reader == Reader::Recipient || !self.is_personal;
+        page.secret_link(&texts.join, is_shown.then_some(self.link.as_str()))
+            .lines(self.meeting.e2ee.then_some(&texts.encrypted))
     }
 
     fn with_dial_in(&self, page: Page) -> Page {
         let (language, Some(DialIn { code, numbers })) = (self.language, &self.dial_in) else { return page };
-        let page = page.line(language.fill(&language.texts.telephone, &[("code", &code.grouped())]));
+        let line = |code: &str| language.fill(&language.texts.telephone, &[("code", code)]);
+        if self.reader == Reader::Administrator {
+            return page.line(line("•••• •••• ••••"));
+        }
+        let page = page.line(line(&code.grouped()));
         // Filling isolates a number, whose groups a right-to-left email would otherwise reverse.
         let shown = |number: &str| language.fill("{number}", &[("number", number)]);
         numbers.iter().fold(page, |page, one| page.link(&shown(&one.with_label()), &one.url))

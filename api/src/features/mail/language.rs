@@ -155,7 +155,10 @@ fn recipient<'a>(state: &'a State, mail: &Mail) -> Option<&'a UserId> {
 /// The user who invited the recipient, or who created the meeting or the webhook.
 fn author<'a>(state: &'a State, mail: &'a Mail) -> Option<&'a UserId> {
     match &mail.kind {
-        MailKind::Invitation { .. } | MailKind::Change { .. } | MailKind::Cancellation { .. } => mail.sender(),
+        MailKind::AddressConfirmation { .. }
+        | MailKind::Invitation { .. }
+        | MailKind::Change { .. }
+        | MailKind::Cancellation { .. } => mail.sender(),
         MailKind::Reminder { .. } | MailKind::Confirmation { .. } => Some(&state.meeting(mail.meeting)?.creator),
         MailKind::AccountInvitation { invitation } => state.invitation(*invitation)?.created_by.as_ref(),
         MailKind::Webhook { webhook, .. } => state.webhook(&mail.tenant, *webhook)?.created_by.as_ref(),

@@ -48,6 +48,15 @@ impl Page {
         self.with(Part::Link { words: words.to_owned(), address: address.to_owned() })
     }
 
+    /// Adds a link, or without an address the note that only the recipient can see it.
+    pub(super) fn secret_link(self, words: &str, address: Option<&str>) -> Self {
+        let hidden = &self.language.texts.hidden_link;
+        match address {
+            Some(address) => self.link(words, address),
+            None => self.line(hidden),
+        }
+    }
+
     /// Ends the message with the name of the organisation, if it has one.
     pub(super) fn signed(self, site: Option<&str>) -> Self {
         let line = site.map(|site| self.language.fill(&self.language.texts.sent_by, &[("site", &one_line(site))]));

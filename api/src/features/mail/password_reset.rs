@@ -15,9 +15,5 @@ pub(super) fn page(language: &'static Language, account: &Account, link: Option<
         .line(language.fill(&texts.greeting, &[("name", &one_line(&account.name))]))
         .line(&texts.reset)
         .lines(tenant.map(|tenant| language.fill(&texts.reset_organisation, &[("organisation", tenant)])));
-    let page = match link {
-        Some(link) => page.link(&texts.reset_link, link),
-        None => page.line(&texts.hidden_link),
-    };
-    page.line(&texts.reset_expiry).line(&texts.reset_unwanted)
+    page.secret_link(&texts.reset_link, link).line(&texts.reset_expiry).line(&texts.reset_unwanted)
 }

@@ -37,7 +37,8 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::get("/api/outbox", "List emails about meetings", Access::Admin, list)
             .query(Filter::read)
             .description(
-                "Each entry has the full text of the email, whether or not it was sent. The outbox keeps all \
+                "Each entry has the text of the email, whether or not it was sent, without personal links and \
+                    telephone codes. The outbox keeps all \
                     unsent emails, and the newest 45,000 emails across all tenants, except withdrawn invitations.",
             ),
         Endpoint::post("/api/outbox/retry", "Send emails now", Access::Admin, retry).body(read_selection).description(

@@ -36,6 +36,7 @@ pub(crate) enum EmailType {
     PasswordReset,
     Webhook,
     Confirmation,
+    AddressConfirmation,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -60,6 +61,7 @@ impl EmailView {
                 MailKind::Invitation { .. } => EmailType::Invitation,
                 MailKind::AccountInvitation { .. } => EmailType::AccountInvitation,
                 MailKind::Confirmation { .. } => EmailType::Confirmation,
+                MailKind::AddressConfirmation { .. } => EmailType::AddressConfirmation,
                 MailKind::Reminder { .. } => EmailType::Reminder,
                 MailKind::Change { .. } => EmailType::Change,
                 MailKind::Cancellation { .. } => EmailType::Cancellation,
@@ -100,7 +102,7 @@ pub(crate) struct OutboxEntry {
     email: EmailView,
     /// The delivery state as a sentence.
     explanation: String,
-    /// The email's content; `null` if its meeting or webhook no longer exists.
+    /// The email's content, without personal links and telephone codes; `null` if its meeting or webhook no longer exists.
     mail: Option<EmailContent>,
 }
 
@@ -127,7 +129,7 @@ impl OutboxEntry {
         }
         let (sender, telephone_numbers) = (&app.settings.sender, &app.settings.telephone_numbers);
         let mail = Writer { address, sender, tokens: &app.tokens, codes: &app.codes, telephone_numbers }
-            .letter(state, mail)
+            .letter_for_outbox(state, mail)
             .map(|letter| {
                 let RenderedEmail { to, reply_to, subject, text, html, calendar } = letter;
                 let calendar = calendar.map(|(_, text)| text);

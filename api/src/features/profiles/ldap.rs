@@ -5,7 +5,7 @@ use std::sync::Arc;
 use plenary_directory::model::{Account, Person, Timestamp, UserId};
 use plenary_directory::state::{AccountCommand, Command, State};
 
-use super::provider_users::{admit, propose_as_provider, store_new_role};
+use super::provider_users::{Admitted, admit, propose_as_provider, store_new_role};
 use super::single_sign_on::{SESSION_LIFETIME, problem};
 use super::view::SignInTest;
 use crate::app::App;
@@ -104,15 +104,16 @@ async fn start_session(
     site: &Site,
 ) -> Result<SignInResponse, Problem> {
     let state = app.directory().read_linearizable().await?;
-    let user = user_of(app, &state, ldap, found, &mut Report::default()).map_err(|error| {
-        if let SignInError::Ldap(error) = &error {
-            return failure(ldap, attempt, error);
-        }
-        tracing::info!(cause = error.cause(), %error, "an LDAP sign-in failed");
-        problem(&error)
-    })?;
+    let Admitted { user, unconfirmed_emails } =
+        user_of(app, &state, ldap, found, &mut Report::default()).map_err(|error| {
+            if let SignInError::Ldap(error) = &error {
+                return failure(ldap, attempt, error);
+            }
+            tracing::info!(cause = error.cause(), %error, "an LDAP sign-in failed");
+            problem(&error)
+        })?;
     catch_up(app, &state, &user).await?;
-    let revision = provider_ids::record(app, ISSUER, &user, attempt.address).await?;
+    let revision = provider_ids::record(app, ISSUER, &user, attempt.address, false, unconfirmed_emails).await?;
     let session = SessionToken { revision, provider: Some(ISSUER.to_owned()), labels: Vec::new() };
     let token = app.tokens.issue_session(&user, session, app.services.clock.now(), SESSION_LIFETIME);
     let token = token.map_err(|_| Problem::internal())?;
@@ -121,25 +122,25 @@ async fn start_session(
     Ok((cookie, ApiResponse::new(revision, token).with_message("Signed in")))
 }
 
-/// Returns the user as their session would describe them, unless they must not sign in.
+/// Decides whether a user may sign in, and as whom.
 fn user_of(
     app: &App,
     state: &State,
     ldap: &dyn Ldap,
     found: &LdapUser,
     report: &mut Report,
-) -> Result<User, SignInError> {
+) -> Result<Admitted, SignInError> {
     let user = User { name: found.name.clone(), ..User::new(found.id.clone(), ldap.tenant().clone()) };
     let Ok(mapped) = found.mapping.apply(user, found.sent.clone()) else {
         let detail = "the user is in no group of `admins` or `roles`, and `require_role` is set: add them to one";
         return Err(SignInError::Ldap(LdapError::new(LdapCause::NoRole, detail)));
     };
-    let user = admit(app, state, ISSUER, mapped, report)?;
-    if !found.is_known_active && state.is_disabled(&user.tenant, &user.id) {
+    let admitted = admit(app, state, ISSUER, mapped, report)?;
+    if !found.is_known_active && state.is_disabled(&admitted.user.tenant, &admitted.user.id) {
         let detail = "the user was disabled, and the server hides whether they still are: run `plenary doctor`";
         return Err(SignInError::Ldap(LdapError::new(LdapCause::Disabled, detail)));
     }
-    Ok(user)
+    Ok(admitted)
 }
 
 /// Stores what has changed at the server. The periodic check compares with the stored role, so a failure here must fail
@@ -186,7 +187,7 @@ pub(super) async fn test(
         Ok(found) => {
             explain(&found, &mut report);
             let state = app.directory().read_linearizable().await?;
-            user_of(&app, &state, ldap, &found, &mut report)
+            user_of(&app, &state, ldap, &found, &mut report).map(|admitted| admitted.user)
         }
         Err(error) => Err(SignInError::Ldap(error)),
     };

@@ -61,6 +61,7 @@ fn current_user(app: &App, state: &State, user: &User) -> CurrentUser {
         campus_id: tenant,
         name,
         email,
+        unconfirmed_emails: state.withheld_addresses(&user.tenant, &user.id),
         user_type,
         profile_image: picture,
         language: profile.language,

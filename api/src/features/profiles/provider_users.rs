@@ -5,8 +5,9 @@ use std::sync::Arc;
 use plenary_directory::model::{Author, TenantId};
 use plenary_directory::state::{AccountCommand, Command, RoleReport, State};
 
+use super::vetting;
 use crate::app::App;
-use crate::auth::{Mapped, Report, SignInError, User};
+use crate::auth::{EmailTrust, Mapped, Report, SignInError, User};
 use crate::http::caller::normalised;
 use crate::http::problem::Problem;
 use crate::http::provider_ids;
@@ -18,14 +19,21 @@ const NAME_MAX: usize = 100;
 /// The maximum size of a picture's URL, in bytes. It is part of the session's cookie.
 const PICTURE_MAX: usize = 300;
 
-/// Returns the user as their session would describe them, unless they must not sign in. It changes nothing.
+/// A user who may sign in.
+pub(super) struct Admitted {
+    /// As their session describes them.
+    pub(super) user: User,
+    pub(super) unconfirmed_emails: Vec<String>,
+}
+
+/// Decides whether a user may sign in, and as whom. It changes nothing.
 pub(super) fn admit(
     app: &App,
     state: &State,
     issuer: &str,
     mut mapped: Mapped,
     report: &mut Report,
-) -> Result<User, SignInError> {
+) -> Result<Admitted, SignInError> {
     let mut user = mapped.user;
     if let Some(name) = user.name.as_mut().filter(|name| name.chars().count() > NAME_MAX) {
         *name = name.chars().take(NAME_MAX).collect();
@@ -35,7 +43,8 @@ pub(super) fn admit(
         report.inform("picture_ignored", format!("the picture is ignored: its URL has more than {PICTURE_MAX} bytes"));
     }
     mapped.user = provider_ids::escaped(app, state, issuer, normalised(state, user)).ok_or(SignInError::ReservedId)?;
-    let user = mapped.settle_and_explain(state, report);
+    let has_reusable_id = mapped.has_reusable_id;
+    let mut user = mapped.settle_and_explain(state, report);
     if provider_ids::is_taken(app, state, issuer, &user) {
         return Err(SignInError::ReservedId);
     }
@@ -44,7 +53,20 @@ pub(super) fn admit(
     if state.is_disabled(&user.tenant, &user.id) && !is_back {
         return Err(SignInError::Disabled);
     }
-    Ok(user)
+    if state.is_closed(&user.tenant, &user.id) {
+        return Err(SignInError::ClosedId);
+    }
+    if has_reusable_id && vetting::may_be_somebody_else(state, &user) {
+        return Err(SignInError::Held(Box::new(user)));
+    }
+    let is_vetted = provider_ids::email_trust(app, issuer) == EmailTrust::Unchanged;
+    let unconfirmed_emails = if is_vetted { vetting::withhold_addresses(app, state, &mut user) } else { Vec::new() };
+    if !unconfirmed_emails.is_empty() {
+        let message = "an address has changed, or somebody else has it, so it counts only once it is confirmed by email \
+            or under Admin › Users. If users can't edit their address at the provider, set `trust_emails = true`";
+        report.inform("email_unconfirmed", message);
+    }
+    Ok(Admitted { user, unconfirmed_emails })
 }
 
 /// Stores a known user's role if it has changed at the provider. That ends their sessions, which carry the old role.

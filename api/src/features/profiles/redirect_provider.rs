@@ -4,11 +4,11 @@ use plenary_directory::model::Pseudonym;
 use plenary_directory::state::State;
 use url::Url;
 
-use super::provider_users::admit;
+use super::provider_users::{Admitted, admit};
 use super::saml_key;
 use crate::app::App;
 use crate::auth::saml::RESPONSE_MAX;
-use crate::auth::{Challenge, Mapped, Provider, Report, SamlFailure, SamlProvider, SignInError, SignedIn, User};
+use crate::auth::{Challenge, Mapped, Provider, Report, SamlFailure, SamlProvider, SignInError, SignedIn};
 use crate::client_address::ClientAddress;
 use crate::http::fields::Fields;
 use crate::http::problem::{Code, Problem};
@@ -64,9 +64,12 @@ impl<'a> RedirectProvider<'a> {
             Self::OpenId(provider) => provider.start(return_page, state_prefix).await,
             Self::Saml(provider) => {
                 let now = app.services.clock.now();
-                let keeps_ids = || can_use_persistent_ids(app, &app.directory().read_local(), provider.issuer());
-                let needs_persistent_id =
-                    provider.needs_persistent_id(now, keeps_ids).await.map_err(SignInError::Saml)?;
+                let state = app.directory().read_local();
+                let keeps_ids = || can_use_persistent_ids(app, &state, provider.issuer());
+                let needs_persistent_id = provider
+                    .needs_persistent_id(now, state.cluster_version(), keeps_ids)
+                    .await
+                    .map_err(SignInError::Saml)?;
                 provider.start(state_prefix, needs_persistent_id, now).await.map_err(SignInError::Saml)
             }
         }
@@ -115,7 +118,7 @@ impl<'a> RedirectProvider<'a> {
         state: &State,
         user: Mapped,
         report: &mut Report,
-    ) -> Result<User, SignInError> {
+    ) -> Result<Admitted, SignInError> {
         match (self, admit(app, state, self.issuer(), user, report)) {
             (Self::Saml(_), Err(SignInError::ReservedId)) => Err(SignInError::Saml(SamlFailure::reserved_id())),
             (_, outcome) => outcome,

@@ -1,6 +1,8 @@
 //! The endpoints for a user's own identity.
 
-use super::{ldap, me, password_sign_in, redirect_provider, reset, sign_out, single_sign_on, test_sign_in};
+use super::{
+    confirmations, ldap, me, password_sign_in, redirect_provider, reset, sign_out, single_sign_on, test_sign_in,
+};
 use crate::features::accounts::sign_in::read_credentials;
 use crate::http::endpoint::{Access, Endpoint};
 
@@ -20,6 +22,28 @@ pub(crate) fn endpoints() -> Vec<Endpoint> {
         Endpoint::patch("/api/me", "Change my name and preferences", Access::User, me::update)
             .body(me::read_patch)
             .description("Absent fields keep their values. `null` removes a preference."),
+        Endpoint::post(
+            "/api/me/emails/request",
+            "Request a link that confirms my address",
+            Access::User,
+            confirmations::request_link,
+        )
+        .body(confirmations::read_address)
+        .description("For users of SAML and LDAP. The link expires after an hour. A user gets three an hour."),
+        Endpoint::post("/api/me/emails/confirm", "Confirm my address", Access::User, confirmations::by_link)
+            .body(confirmations::read_token)
+            .description("Only the user who requested the link can use it. Their sessions end."),
+        Endpoint::post(
+            "/api/users/{user_id}/confirm",
+            "Confirm a user's address or name",
+            Access::Admin,
+            confirmations::by_administrator,
+        )
+        .body(confirmations::read_confirmation)
+        .description(
+            "An address then opens its invitations to the user. A name lets the person whose sign-in was held \
+                 continue as this user. The user's sessions end.",
+        ),
         Endpoint::get("/api/auth/methods", "List the ways to sign in", Access::Anyone, single_sign_on::methods),
         Endpoint::post("/api/auth/sso/start", "Start a single sign-on", Access::Anyone, single_sign_on::start)
             .body(single_sign_on::read_start)

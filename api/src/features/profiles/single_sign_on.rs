@@ -9,9 +9,9 @@ use axum::http::header::SET_COOKIE;
 use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::AppendHeaders;
 use plenary_directory::model::Profile;
-use plenary_directory::state::{AccountRejection, SIGN_OUT_LIFETIME};
+use plenary_directory::state::{AccountRejection, Command, ProfileCommand, SIGN_OUT_LIFETIME};
 
-use super::provider_users::store_new_role;
+use super::provider_users::{Admitted, store_new_role};
 use super::redirect_provider::{ProviderResponse, RedirectProvider, read_response};
 use super::single_use::{EndedSessions, use_once};
 use super::token_hint;
@@ -126,8 +126,18 @@ pub(super) async fn finish(
         failure(provider, &error)
     })?;
     let state = app.directory().read_linearizable().await?;
-    let user = provider.admit(&app, &state, signed_in.user.clone(), &mut report);
-    let user = user.map_err(|error| failure(provider, &error))?;
+    let admitted = provider.admit(&app, &state, signed_in.user.clone(), &mut report);
+    if let Err(SignInError::Held(user)) = &admitted
+        && state.cluster_version() >= Profile::CONFIRMATIONS_SINCE_VERSION
+    {
+        let User { tenant, id, name, .. } = User::clone(user);
+        let is_new = state.profile(&tenant, &id).is_none_or(|profile| profile.unconfirmed_name != name);
+        let hold = ProfileCommand::HoldSignIn { tenant, user: id, name: name.unwrap_or_default() };
+        if is_new {
+            app.directory().propose(None, Command::Profile(hold)).await?;
+        }
+    }
+    let Admitted { user, unconfirmed_emails } = admitted.map_err(|error| failure(provider, &error))?;
     if let Some(label) = provider.single_use_label(&app, &challenge)
         && use_once(&app, label, EndedSessions::default()).await?.is_none()
     {
@@ -140,8 +150,16 @@ pub(super) async fn finish(
     }
     let is_persistent =
         challenge.needs_persistent_id && state.cluster_version() >= Profile::PERSISTENT_IDS_SINCE_VERSION;
-    let revision = provider_ids::record_id(&app, provider.issuer(), &user, client, is_persistent).await?;
-    people::remember(&app, &user).await;
+    let was_unconfirmed = state.profile(&user.tenant, &user.id).is_some_and(|one| !one.unconfirmed_emails.is_empty());
+    let drops_address = was_unconfirmed || !unconfirmed_emails.is_empty();
+    let revision =
+        provider_ids::record(&app, provider.issuer(), &user, client, is_persistent, unconfirmed_emails).await?;
+    // The next SAML sign-in is compared with the directory, so a guest needs an entry too.
+    if drops_address || matches!(provider, RedirectProvider::Saml(_)) && user.is_guest() {
+        people::store(&app, &user).await;
+    } else {
+        people::remember(&app, &user).await;
+    }
     let [session, at_provider] = session_of(&app, provider, &user, &signed_in, revision, &mut report)?;
     provider.log_warnings(&app, &report);
     let cookies = set([

@@ -66,7 +66,7 @@ async fn try_sign_in(
     };
     let state = app.directory().read_linearizable().await?;
     let user = match provider.admit(app, &state, signed_in.user.clone(), report) {
-        Ok(user) => user,
+        Ok(admitted) => admitted.user,
         Err(error) => return Ok(Err(error)),
     };
     // The cookies are discarded. Only their size can add to the report.

@@ -17,12 +17,15 @@ pub(crate) struct ProfileView {
     timezone: Option<String>,
     /// The identity provider of the latest single sign-on.
     issuer: Option<String>,
+    /// The addresses from that provider that are not confirmed. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unconfirmed_emails: Vec<String>,
 }
 
 impl ProfileView {
     pub(crate) fn new(profile: &Profile) -> Self {
-        let Profile { language, browser_language, timezone, issuer, .. } = profile.clone();
-        Self { language, browser_language, timezone, issuer }
+        let Profile { language, browser_language, timezone, issuer, unconfirmed_emails, .. } = profile.clone();
+        Self { language, browser_language, timezone, issuer, unconfirmed_emails }
     }
 }
 

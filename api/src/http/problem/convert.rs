@@ -77,6 +77,11 @@ impl From<End> for Problem {
     fn from(end: End) -> Self {
         match end {
             End::Disabling => AccountRejection::Disabled.into(),
+            End::Linking => {
+                let message = "this user id is closed, because it was linked to another: sign in as the user who \
+                    continues, or ask an administrator for another id";
+                Self::of_field(Code::InvalidToken, "Authorization", "closed_id", message)
+            }
             End::Expiry => TokenError::Expired.into(),
             End::Inactivity => {
                 let message = "you were signed out for inactivity: sign in again, and report activity with POST \

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{PASSWORD, accept, admin, invite, sign_in, status_of, token};
+use crate::support::mail::{letters, personal_link};
 use crate::support::socket::LiveServer;
 use crate::support::{Answer, World};
 
@@ -52,12 +53,8 @@ pub(super) async fn key(world: &World, by: &str, user: &str) -> (String, String)
     (text(&made["id"]), text(&made["key"]))
 }
 
-async fn personal_links(world: &World) -> Vec<String> {
-    let link = |mail: &Value| {
-        let (_, rest) = mail["mail"]["text"].as_str()?.split_once("#invitation=")?;
-        rest.split_whitespace().next().map(str::to_owned)
-    };
-    get(world, "/api/outbox").await.as_array().unwrap().iter().filter_map(link).collect()
+fn personal_links(world: &World) -> Vec<String> {
+    letters(world).iter().filter_map(personal_link).collect()
 }
 
 #[tokio::test]
@@ -189,10 +186,10 @@ async fn no_personal_link_admits_someone_who_is_out() {
         let invited =
             json!({"participants": [{"email": "eve@example.org", "role": "co_host"}], "send_invitation": true});
         post(&world, &host, &format!("{path}/participants"), invited).await;
-        let join = json!({"participant_name": "Eve", "invitation": personal_links(&world).await[0]});
+        let join = json!({"participant_name": "Eve", "invitation": personal_links(&world)[0]});
         let (id, _) = account(&world, "eve@example.org", "teacher").await;
         manage(&world, cause, &id).await;
-        assert!(personal_links(&world).await.is_empty(), "{cause:?}");
+        assert!(personal_links(&world).is_empty(), "{cause:?}");
         assert_eq!(world.ask("POST", &format!("{path}/join"), None, Some(&join)).await.code(), "INVITATION_NOT_FOUND");
     }
 }
@@ -256,7 +253,7 @@ async fn the_last_administrator_stays() {
     let (bob, _) = account(&world, "bob@example.org", "admin").await;
     let (_, script) = key(&world, &ada, "script").await;
     manage(&world, DISABLE, &bob).await;
-    for (method, path) in [DISABLE, REMOVE, ERASE, ("DELETE", "/api/people/ada@example.org")] {
+    for (method, path) in [DISABLE, REMOVE, ERASE, ("DELETE", "/api/people/mailto:ada@example.org")] {
         for by in [&ada, &script] {
             assert_eq!(world.ask(method, &path.replace("ID", &id), Some(by), None).await.code(), "CONFLICT", "{path}");
         }
@@ -319,8 +316,15 @@ async fn an_id_that_looks_like_an_address_names_only_its_user() {
     assert!(get(&world, "/api/people/ada@example.org/export").await.to_string().contains("The other Ada's"));
     manage(&world, ERASE, "ada@example.org").await;
     let admin = world.token_with("root", "campus_123", Some("admin"));
-    let repeated = world.ask("DELETE", "/api/people/ada@example.org?is_id=true", Some(&admin), None).await;
-    assert_eq!(repeated.status, StatusCode::NOT_FOUND);
+    for (named, code) in [
+        ("ada@example.org?is_id=true", "NOT_FOUND"),
+        ("ada@example.org", "VALIDATION_FAILED"),
+        ("ADA@example.org", "VALIDATION_FAILED"),
+        ("Ada%20%3Cada@example.org%3E", "VALIDATION_FAILED"),
+    ] {
+        let repeated = world.ask("DELETE", &format!("/api/people/{named}"), Some(&admin), None).await;
+        assert_eq!(repeated.code(), code, "{named}");
+    }
     data(&world.ask("GET", &format!("/api/meeting/{id}"), Some(&ada), None).await);
     manage(&world, ERASE, "mailto:ada@example.org").await;
     assert_eq!(status_of(&world, &ada).await, StatusCode::UNAUTHORIZED);

@@ -1,13 +1,11 @@
 //! What administrators do with users: importing them, listing them, and changing their types.
 
 use axum::http::{Request, StatusCode};
-use plenary_api::auth::CodeKey;
-use plenary_api::features::mail::Writer;
 use plenary_api::settings::Settings;
-use plenary_directory::directory::Directory as _;
 use serde_json::{Value, json};
 
 use super::{accept, ada, admin, invite, token};
+use crate::support::mail::letters;
 use crate::support::{Answer, World};
 
 const CLASS: &str = "E-Mail;Vorname;Nachname;Rolle\nzoe@example.org;Zoë;Müller;Student\nbob@example.org;Bob;Ray;\n";
@@ -25,11 +23,7 @@ async fn get(world: &World, path: &str) -> Value {
 
 /// The text of the queued emails, as the mail server would get them.
 fn mailed(world: &World) -> String {
-    let (state, tenant) = (world.directory.read_local(), "campus_123".parse().unwrap());
-    let (address, codes) = ("https://meet.example.org", CodeKey::new(b"codes"));
-    let writer =
-        Writer { address, sender: "plenary@example.org", tokens: &world.tokens, codes: &codes, telephone_numbers: &[] };
-    state.mails(&tenant).map(|mail| writer.letter_to_send(&state, mail).unwrap().text).collect()
+    letters(world).iter().rev().map(|letter| letter["text"].as_str().unwrap()).collect()
 }
 
 /// The value of a field in each item of a list.

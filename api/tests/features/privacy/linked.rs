@@ -179,25 +179,8 @@ async fn any_id_or_address_exports_the_whole_person() {
         assert_eq!(["former_users", "messages", "questions"].map(|list| count(&data[list])), [2, 9, 9], "{id}");
         assert!(data["files"].to_string().contains(&scene.meetings[3]), "the slides: {}", data["files"]);
     }
-    let own = succeed(&scene.world, "GET", "me/export", Some(&scene.users[1].1), Value::Null).await;
-    assert_eq!(
-        (&own["user_id"], count(&own["messages"])),
-        (&json!(IDS[0]), 3),
-        "a former id gets nothing of a later one"
-    );
-    let (host, reused) = (scene.world.token("host"), &scene.users[1].1);
-    let later = scene.world.meeting(&host, &json!({"meeting_name": "Later", "co_hosts": [IDS[0]]})).await;
-    scene.post(&host, &later, "start", json!({})).await;
-    let mut people = Vec::new();
-    for token in [&host, reused] {
-        people.push(text(&scene.post(token, &later, "join", json!({})).await["participant_id"]));
-        scene.world.connect(&later, &people[people.len() - 1]).await;
-    }
-    scene.post(reused, &later, "chat", json!({"message": "Between us", "to": people[0]})).await;
-    for (token, is_theirs) in [(reused, true), (&scene.users[2].1, false)] {
-        let own = succeed(&scene.world, "GET", "me/export", Some(token), Value::Null).await;
-        assert_eq!(own.to_string().contains("Between us"), is_theirs, "the former id may be somebody else's by now");
-    }
+    let former = scene.world.ask("GET", "/api/me/export", Some(&scene.users[1].1), None).await;
+    assert_eq!(former.code(), "INVALID_TOKEN", "a former id gets nothing of a later one");
     let listed = as_admin(&scene.world, "GET", "users?q=zyxomma-sso", Value::Null).await;
     assert_eq!(listed["users"][0]["linked_user_ids"], json!([IDS[0], scene.users[0].0]));
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use plenary_api::auth::{Attributes, Mapping};
+use plenary_api::auth::{Attributes, EmailTrust, Mapping};
 use plenary_api::ports::ldap::{ISSUER, Ldap, LdapCause, LdapError, LdapUser, MayTry};
 use plenary_api::settings::{Limits, Settings};
 use plenary_directory::directory::Directory;
@@ -14,7 +14,8 @@ use plenary_directory::model::{Author, TenantId, UserId};
 use plenary_directory::state::{AccountCommand, Command, RowError, State};
 use serde_json::{Value, json};
 
-use super::{PASSWORD, account, patch};
+use super::{PASSWORD, account, cause, patch};
+use crate::support::campus::as_admin;
 use crate::support::{Answer, World};
 
 const ID: &str = "ldap-7";
@@ -29,6 +30,7 @@ struct Server {
     is_down: Mutex<bool>,
     hides_status: Mutex<bool>,
     requests: Mutex<u32>,
+    addresses: Mutex<BTreeSet<String>>,
 }
 
 impl Server {
@@ -51,7 +53,11 @@ impl Server {
         Ok(LdapUser {
             id,
             name: Some("Ada Lovelace".to_owned()),
-            sent: Attributes { groups: BTreeSet::from(["cn=group".to_owned()]), ..Attributes::default() },
+            sent: Attributes {
+                groups: BTreeSet::from(["cn=group".to_owned()]),
+                addresses: self.addresses.lock().clone(),
+                ..Attributes::default()
+            },
             mapping: Mapping { roles, ..Mapping::default() },
             hidden_status: hides_status.then_some("pwdAccountLockedTime"),
             is_known_active: !hides_status,
@@ -70,6 +76,10 @@ impl Ldap for Server {
         &self.tenant
     }
 
+    fn email_trust(&self) -> EmailTrust {
+        EmailTrust::default()
+    }
+
     fn authenticate<'a>(
         &'a self,
         name: &'a str,
@@ -84,8 +94,8 @@ impl Ldap for Server {
 
 fn scene(limits: Limits) -> (World, Arc<Server>) {
     let (tenant, user_type) = ("campus_123".parse().unwrap(), Mutex::new(Some("admin".to_owned())));
-    let (is_down, hides_status, requests) = Default::default();
-    let server = Arc::new(Server { tenant, user_type, is_down, hides_status, requests });
+    let (is_down, hides_status, requests, addresses) = Default::default();
+    let server = Arc::new(Server { tenant, user_type, is_down, hides_status, requests, addresses });
     (World::with(Settings { ldap: Some(Arc::clone(&server) as _), limits, ..World::new().settings }), server)
 }
 
@@ -125,6 +135,30 @@ async fn a_refusal_reveals_nothing_and_a_new_role_ends_earlier_sessions() {
     let third = session(&world).await;
     assert_eq!([me(&world, &first).await, me(&world, &second).await], [Value::Null, Value::Null]);
     assert_eq!(me(&world, &third).await["user_type"], "teacher");
+}
+
+#[tokio::test]
+async fn a_changed_address_counts_once_it_is_confirmed() {
+    let (world, server) = scene(Limits::NONE);
+    let addresses_with = async |address: &str| {
+        *server.addresses.lock() = BTreeSet::from([address.to_owned()]);
+        let me = me(&world, &session(&world).await).await;
+        json!([me["email"], me["unconfirmed_emails"]])
+    };
+    assert_eq!(addresses_with("ada@example.org").await, json!(["ada@example.org", null]));
+    assert_eq!(addresses_with("head@example.org").await, json!([null, ["head@example.org"]]));
+    as_admin(&world, "POST", &format!("users/{ID}/confirm"), json!({"email": "head@example.org"})).await;
+    assert_eq!(addresses_with("head@example.org").await, json!(["head@example.org", null]));
+}
+
+#[tokio::test]
+async fn a_linked_former_user_cannot_sign_in() {
+    let (world, _) = scene(Limits::NONE);
+    let earlier = session(&world).await;
+    world.meeting(&world.token("new"), &json!({"meeting_name": "Notes"})).await;
+    as_admin(&world, "POST", &format!("users/{ID}/link"), json!({"user_id": "new"})).await;
+    assert_eq!(me(&world, &earlier).await, Value::Null);
+    assert_eq!(cause(&login(&world, "ada", AT_SERVER).await), "closed_id");
 }
 
 #[tokio::test]

@@ -218,7 +218,7 @@ async fn erasing_an_address_erases_its_owner_and_not_those_who_share_it() {
     let world = users_who_share_addresses().await;
     let admin = world.token_with("root", "campus_123", Some("admin"));
     let erase = async |name: &str| {
-        let answer = world.ask("DELETE", &format!("/api/people/{name}@example.org"), Some(&admin), None).await;
+        let answer = world.ask("DELETE", &format!("/api/people/mailto:{name}@example.org"), Some(&admin), None).await;
         let (state, tenant) = (world.directory.read_local(), "campus_123".parse().unwrap());
         let known = SHARING.into_iter().filter(|(id, _)| state.person(&tenant, &id.parse().unwrap()).is_some());
         (answer, known.map(|(id, _)| id).collect::<Vec<_>>())

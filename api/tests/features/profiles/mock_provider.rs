@@ -148,12 +148,12 @@ impl MockProvider {
     pub(super) fn with_keys(&self) -> Issuer {
         let keys = PublishedKeys::default();
         keys.replace(self.behaviour().keys.to_string().as_bytes()).unwrap();
-        Issuer::new("EdDSA", Keys::Published(keys), Some(self.issuer), None, ClaimNames::default()).unwrap()
+        Issuer::new("EdDSA", Keys::Published(keys), Some(self.issuer), Some("plenary"), ClaimNames::default()).unwrap()
     }
 
     /// A bearer token for a user.
     pub(super) fn token(&self, sub: &str, tenant: &str) -> String {
-        let claims = json!({"iss": self.issuer, "sub": sub, "campus_id": tenant, "exp": get_current_timestamp() + 600});
+        let claims = json!({"iss": self.issuer, "aud": "plenary", "sub": sub, "campus_id": tenant, "exp": get_current_timestamp() + 600});
         self.sign(&claims)
     }
 

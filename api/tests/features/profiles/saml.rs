@@ -1,5 +1,6 @@
 //! Single sign-on with SAML.
 
+mod addresses;
 mod encryption;
 mod ids;
 mod outages;
@@ -13,7 +14,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use axum::http::StatusCode;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use plenary_api::auth::{Mapping, SamlAttributes, SamlUsers};
+use plenary_api::auth::{EmailTrust, Mapping, NameIdPolicy, SamlAttributes, SamlUsers};
 use plenary_api::settings::Settings;
 use plenary_directory::directory::Directory;
 use serde_json::{Value, json};
@@ -110,7 +111,11 @@ async fn a_sign_in_starts_on_one_node_and_ends_on_another() {
     for url in [format!("{SITE}/saml/acs"), format!("{SITE}/saml/metadata")] {
         assert!(asked.xml.contains(&url) && own.contains(&url), "{url}: {} {own}", asked.xml);
     }
-    assert!(!asked.xml.contains("Format") && !own.contains("Format"), "the provider chooses the NameID: {}", asked.xml);
+    assert!(
+        asked.xml.contains(PERSISTENT) && !own.contains("Format"),
+        "only a request asks for a NameID: {}",
+        asked.xml
+    );
     assert!(own.contains("WantAssertionsSigned=\"true\""), "{own}");
     let finished = finish(&other, &mut browser, &asked, &provider.key.sign_assertion(&asked.response())).await;
     let expected = json!({"next": "/past", "name": "Ada", "expires_in": 43_200});
@@ -188,7 +193,8 @@ async fn a_request_is_posted_if_the_provider_takes_no_redirect() {
 async fn an_assertion_needs_no_name_id_if_an_attribute_identifies_the_user() {
     let (world, provider) = scene();
     for (name_ids, attributes, expected) in [
-        (0, vec![("uid", "ada")], json!(["ada", "ada", null, null])),
+        (0, vec![("eduPersonTargetedID", "x9")], json!(["x9", "x9", null, null])),
+        (0, vec![("uid", "ada")], json!("reusable_id")),
         (0, vec![("mail", "ada@example.org")], json!("no_user_id")),
         (2, vec![("uid", "ada")], json!("no_user_id")),
     ] {
@@ -293,7 +299,7 @@ async fn an_administrator_signs_in_while_the_provider_is_down() {
 
 #[tokio::test]
 async fn the_usual_attributes_need_no_settings() {
-    let (world, provider) = scene();
+    let provider = MockSaml::new();
     let transient = "urn:oasis:names:tc:SAML:2.0:nameid-format:transient";
     let address = "urn:oasis:names:tc:SAML:1.1:nameid-format:emailAddress";
     let entra = vec![
@@ -320,6 +326,8 @@ async fn the_usual_attributes_need_no_settings() {
         (transient, vec![("uid", "ada"), ("uid", "bob")], json!("no_user_id")),
         (transient, vec![("uid", "mailto:bob@example.org")], json!("no_user_id")),
     ] {
+        let name_id = if attributes[0].0 == "uid" { NameIdPolicy::Any } else { NameIdPolicy::Automatic };
+        let world = world_of(&provider, SamlUsers { name_id, ..SamlUsers::default() });
         let respond = |asked: &Asked| asked.response_with(0, &attributes).replace(PERSISTENT, format);
         assert_eq!(sign_in(&world, |asked| provider.key.sign_assertion(&respond(asked))).await, expected);
     }
@@ -333,7 +341,7 @@ async fn settings_choose_the_id_and_the_role() {
     let users = SamlUsers {
         attributes: SamlAttributes { user: Some("number".to_owned()), ..SamlAttributes::default() },
         mapping: Mapping { admins: vec!["it".to_owned()], roles: roles.into(), requires_role: false },
-        ignores_emails: true,
+        email_trust: EmailTrust::None,
         tenant: Some("campus_123".parse().unwrap()),
         ..SamlUsers::default()
     };
@@ -389,7 +397,8 @@ async fn an_untrusted_id_is_no_address_but_existing_users_keep_theirs() {
         result.get(0).unwrap_or(&result).clone()
     };
     assert_eq!(id_of(&world, "ada@example.org").await, "ada@example.org");
-    world.settings.saml = world_of(&provider, SamlUsers { ignores_emails: true, ..users }).settings.saml.clone();
+    world.settings.saml =
+        world_of(&provider, SamlUsers { email_trust: EmailTrust::None, ..users }).settings.saml.clone();
     world.router = world.server().router();
     assert_eq!(id_of(&world, "ada@example.org").await, "ada@example.org");
     assert_eq!(id_of(&world, "head@example.org").await, "head%40example.org");

@@ -8,6 +8,7 @@ use plenary_directory::model::Timestamp;
 use serde_json::{Value, json};
 
 use super::{Scene, file, id_in};
+use crate::support::mail::{letters, personal_link};
 use crate::support::{Answer, World};
 
 /// A meeting with a recording, to which `absent` and a person without an account were invited.
@@ -29,11 +30,8 @@ impl Lesson {
         scene.get("host", "POST", "chat", json!({"message": "Not for others"})).await;
         scene.get("host", "POST", "whiteboards", json!({})).await;
         scene.finish(&recording, &scene.hosts).await;
-        let world = &scene.open.world;
-        let outbox = world.ask("GET", "/api/outbox", Some(&admin(world)), None).await.json();
-        let mail = id_in(&outbox["data"][0]["mail"]["text"]);
-        let token = mail.split_once("#invitation=").and_then(|(_, rest)| rest.split_whitespace().next());
-        Self { invitation: token.expect("a personal link").to_owned(), scene, recording }
+        let invitation = personal_link(&letters(&scene.open.world)[0]).expect("a personal link");
+        Self { invitation, scene, recording }
     }
 
     fn world(&self) -> &World {

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::{archive_dormant, enter, live, planned};
 use crate::support::campus::{as_admin, succeed, text};
 use crate::support::lesson::Lesson;
+use crate::support::mail::letters;
 use crate::support::telephone::MASKED;
 
 fn series() -> Value {
@@ -57,9 +58,9 @@ async fn people_who_were_removed_or_moved_to_the_waiting_room_get_no_new_code() 
         let new = replace_code(&lesson).await;
         assert_eq!(sightings(&lesson, "sam", &new).await, [false; 4], "{path}, leaves: {leaves}");
         assert_eq!(sightings(&lesson, "cyd", &new).await, [true; 4]);
-        let outbox = as_admin(&lesson.server.world, "GET", "outbox", Value::Null).await;
+        let outbox = Value::from(letters(&lesson.server.world));
         for (address, gets_code) in [("sam@example.org", false), ("cyd@example.org", true)] {
-            let mut mails = outbox.as_array().unwrap().iter().filter(|one| one["mail"]["to"] == address).peekable();
+            let mut mails = outbox.as_array().unwrap().iter().filter(|one| one["to"] == address).peekable();
             assert!(mails.peek().is_some(), "{outbox}");
             assert!(mails.all(|one| one.to_string().contains(&new) == gets_code), "{address}: {outbox}");
         }

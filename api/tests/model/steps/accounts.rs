@@ -1,7 +1,7 @@
 //! What administrators and identity providers decide about users.
 
 use fastrand::Rng;
-use plenary_directory::state::{AccountCommand, Command};
+use plenary_directory::state::{AccountCommand, Command, ProfileCommand};
 use serde_json::{Value, json};
 
 use super::is_from_join;
@@ -23,6 +23,18 @@ impl School {
                 .await
                 .map(drop);
         }
+        self.facts.revoke(who, |secret| secret == Secret::UserToken);
+        self.sign_in(who).await
+    }
+
+    /// Only a SAML sign-in is held, and the model's provider speaks OpenID Connect.
+    pub(super) async fn confirm_name(&mut self, who: Person) -> Outcome {
+        let (tenant, user) = (TENANT.parse().unwrap(), self.facts.user_ids[&who].parse().unwrap());
+        self.node
+            .propose(Command::Profile(ProfileCommand::HoldSignIn { tenant, user, name: who.name().to_owned() }))
+            .await?;
+        self.by_operator("POST", &format!("{}/confirm", self.user_path("users", who)), json!({"name": who.name()}))
+            .await?;
         self.facts.revoke(who, |secret| secret == Secret::UserToken);
         self.sign_in(who).await
     }

@@ -209,7 +209,11 @@ impl Index {
         }
         if let Some(Mail { status: MailStatus::Waiting { until }, kind, .. }) = new {
             self.mails.insert((*until, id));
-            if let MailKind::Reminder { .. } | MailKind::PasswordReset { .. } | MailKind::Confirmation { .. } = kind {
+            if let MailKind::Reminder { .. }
+            | MailKind::PasswordReset { .. }
+            | MailKind::Confirmation { .. }
+            | MailKind::AddressConfirmation { .. } = kind
+            {
                 self.reminders.insert((*until, id));
             }
         }

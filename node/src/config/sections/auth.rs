@@ -38,9 +38,9 @@ pub struct Issuer {
     pub secret: Secret,
     /// For the other algorithms: the file or URL of the issuer's JSON Web Key Set (RFC 7517).
     pub jwks: String,
-    /// The required `iss` claim; empty: any.
+    /// The required `iss` claim; empty: any with `secret`, and none with `jwks`.
     pub issuer: String,
-    /// The required `aud` claim; empty: any.
+    /// The required `aud` claim; empty: `client_id`, or else as for `issuer`.
     pub audience: String,
     /// The only tenant whose users this issuer may authenticate. Empty: any tenant, as named in the token.
     pub tenant: String,
@@ -80,6 +80,29 @@ impl Issuer {
     /// Whether applications can send this issuer's tokens. An issuer without keys is only used for single sign-on.
     pub(crate) fn has_keys(&self) -> bool {
         !self.secret.0.is_empty() || !self.jwks.is_empty()
+    }
+
+    /// The `aud` claim that tokens need, if any.
+    pub(crate) fn required_audience(&self) -> Option<&str> {
+        [self.audience.as_str(), self.client_id.trim()].into_iter().find(|text| !text.is_empty())
+    }
+
+    /// Why all tokens of this issuer are refused, as `cause: fix`. A node still starts, so that an upgrade ends no call.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        let issuer = self.issuer.is_empty().then_some("`issuer` to the `iss` claim of your own users' tokens");
+        let audience = self
+            .required_audience()
+            .is_none()
+            .then_some("`audience` to the `aud` claim of the tokens for this cluster");
+        let missing: Vec<&str> = issuer.into_iter().chain(audience).collect();
+        (!self.jwks.is_empty() && !missing.is_empty()).then(|| {
+            format!(
+                "all tokens that are signed with the keys at {} are refused, because they could be meant for others: \
+                 in `auth.issuers`, set {}",
+                self.jwks,
+                missing.join(", and ")
+            )
+        })
     }
 }
 

@@ -29,10 +29,9 @@ pub struct Ldap {
     pub roles: Vec<GroupRole>,
     /// Whether users without a role are refused.
     pub require_role: bool,
-    /// Whether the directory's email addresses are used.
-    // Left out when it is true, so that nodes of earlier releases can inherit the other keys.
-    #[serde(skip_serializing_if = "Clone::clone")]
-    pub trust_emails: bool,
+    /// Whether all of the directory's email addresses count, or none. Default: a changed one needs a confirmation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trust_emails: Option<bool>,
     pub attributes: LdapAttributes,
     /// The tenant of all users.
     pub tenant: String,
@@ -66,7 +65,7 @@ impl Default for Ldap {
             admins: Vec::new(),
             roles: Vec::new(),
             require_role: false,
-            trust_emails: true,
+            trust_emails: None,
             attributes: LdapAttributes::default(),
             tenant: "default".to_owned(),
             label: String::new(),

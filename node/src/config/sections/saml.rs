@@ -1,11 +1,11 @@
 //! The sections `[[auth.saml]]`.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::roles::Role;
 
 /// A SAML identity provider.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Saml {
     /// The URL or the file of the provider's metadata.
@@ -15,7 +15,7 @@ pub struct Saml {
     /// The tenant of the provider's users; empty: the default tenant.
     pub tenant: String,
     pub attributes: Attributes,
-    /// The kind of NameID to ask for: `persistent` or `any`; empty: `persistent` where that is known to be safe.
+    /// The kind of NameID to ask for: `persistent` or `any`; empty: `persistent` unless users would get other ids.
     // Left out when it is empty, so that nodes of earlier releases can inherit the other keys.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name_id: String,
@@ -27,16 +27,17 @@ pub struct Saml {
     // Left out when it is false, so that nodes of earlier releases can inherit the other keys.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub require_role: bool,
-    /// Whether the provider's email addresses are used.
-    pub trust_emails: bool,
+    /// Whether all of the provider's email addresses count, or none. Default: a changed one needs a confirmation.
+    #[serde(serialize_with = "write_trust")]
+    pub trust_emails: Option<bool>,
 }
 
-impl Default for Saml {
-    fn default() -> Self {
-        let [metadata, label, tenant, name_id] = [const { String::new() }; 4];
-        let attributes = Attributes::default();
-        let (admins, roles) = Default::default();
-        Self { metadata, label, tenant, attributes, name_id, admins, roles, require_role: false, trust_emails: true }
+/// Nodes compare and inherit this form, in which releases up to 0.6.0 write their default as `true`. So that value
+/// stands for no choice (see `config::inherited`), and the operator's choice is the text `"true"`.
+fn write_trust<S: Serializer>(is_trusted: &Option<bool>, serializer: S) -> Result<S::Ok, S::Error> {
+    match is_trusted {
+        Some(true) => serializer.serialize_str("true"),
+        Some(false) | None => serializer.serialize_bool(is_trusted.is_none()),
     }
 }
 

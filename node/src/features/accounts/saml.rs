@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use anyhow::{Context, Result, bail, ensure};
-use plenary_api::auth::{NameIdPolicy, SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
+use plenary_api::auth::{EmailTrust, NameIdPolicy, SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
 
 use super::web::ProviderClient;
 use crate::config::{Config, Saml, mapping};
@@ -40,7 +40,7 @@ fn registration(
         attributes: SamlAttributes { user, name, email, user_type },
         tenant: given(tenant).map(|tenant| tenant.parse()).transpose().context("`tenant`")?,
         mapping: mapping(admins, roles, *require_role)?,
-        ignores_emails: !trust_emails,
+        email_trust: EmailTrust::of_setting(*trust_emails),
     };
     Ok(SamlRegistration { metadata: metadata.trim().to_owned(), label: given(label), users })
 }

@@ -26,7 +26,6 @@ struct Published {
 
 /// A mock provider that a node is configured to trust.
 struct Provider {
-    url: String,
     published: Arc<Published>,
     tokens: Tokens,
     _tasks: JoinSet<()>,
@@ -72,13 +71,13 @@ impl Provider {
             );
         tasks.spawn(async move { axum::serve(listener, router).await.unwrap() });
         let jwks = format!("{url}/.well-known/openid-configuration");
-        let issuer = config::Issuer { algorithm: "ES256".to_owned(), jwks, issuer: url.clone(), ..issuer };
+        let issuer = config::Issuer { algorithm: "ES256".to_owned(), jwks, ..issuer };
         let (issuers, sources) = issuers(&config::Auth { issuers: vec![issuer], ..config::Auth::default() }).unwrap();
         for source in sources {
             tasks.spawn(refresh_keys(source, CancellationToken::new()));
         }
         let tokens = Tokens::new(b"0123456789abcdef0123456789abcdef").with_issuers(issuers);
-        Self { url, published, tokens, _tasks: tasks }
+        Self { published, tokens, _tasks: tasks }
     }
 
     /// Publishes these keys instead of the previous ones.
@@ -89,16 +88,45 @@ impl Provider {
     }
 
     async fn sign_in(&self, key: &SigningKey, claims: Value) -> Result<User, TokenError> {
-        let mut all = json!({"iss": self.url, "sub": "ada", "exp": get_current_timestamp() + 600});
+        let mut all = json!({"iss": "school", "aud": "plenary", "sub": "ada", "exp": get_current_timestamp() + 600});
         all.as_object_mut().unwrap().extend(claims.as_object().unwrap().clone());
         let header = Header { kid: Some(key.id.to_owned()), ..Header::new(Algorithm::ES256) };
         self.tokens.authenticate_user(&encode(&header, &all, &key.secret).unwrap()).await
     }
 }
 
+fn school() -> config::Issuer {
+    config::Issuer { issuer: "school".to_owned(), audience: "plenary".to_owned(), ..config::Issuer::default() }
+}
+
+#[tokio::test]
+async fn published_keys_admit_only_the_tokens_of_one_issuer_for_this_cluster() {
+    let key = SigningKey::new("one");
+    let others = [json!({"aud": "printer"}), json!({"aud": null}), json!({"iss": "college"}), json!({"iss": null})];
+    for (issuer, audience, client_id, works) in [
+        ("school", "plenary", "", true),
+        ("school", "", "plenary", true),
+        ("school", "plenary", "printer", true),
+        ("school", "", "", false),
+        ("", "plenary", "", false),
+        ("", "", "", false),
+    ] {
+        let [issuer, audience, client_id] = [issuer, audience, client_id].map(str::to_owned);
+        let section = config::Issuer { issuer, audience, client_id, ..config::Issuer::default() };
+        let provider = Provider::start(section.clone()).await;
+        provider.publish(&[&key]);
+        let own = provider.sign_in(&key, json!({})).await.map_err(|error| error.to_string());
+        assert_eq!(own.is_ok(), works, "{section:?}");
+        assert!(own.err().is_none_or(|error| error.contains("`issuer` and `audience`")), "{section:?}");
+        for claims in &others {
+            assert!(provider.sign_in(&key, claims.clone()).await.is_err(), "{claims} {section:?}");
+        }
+    }
+}
+
 #[tokio::test]
 async fn sign_in_works_while_a_provider_replaces_its_keys() {
-    let provider = Provider::start(config::Issuer::default()).await;
+    let provider = Provider::start(school()).await;
     let [one, two, unpublished] = ["one", "two", "unpublished"].map(SigningKey::new);
     provider.publish(&[&one]);
     assert!(provider.sign_in(&one, json!({})).await.is_ok(), "also before the first fetch has ended");
@@ -122,7 +150,7 @@ async fn roles_and_addresses_are_read_as_providers_write_them() {
     let sign_in = async |user_type: &str, admins: &[&str], trust_emails: Option<bool>, claims: Value| {
         let claim_names = config::Claims { user_type: user_type.to_owned(), ..config::Claims::default() };
         let admins = admins.iter().map(ToString::to_string).collect();
-        let issuer = config::Issuer { claims: claim_names, admins, trust_emails, ..config::Issuer::default() };
+        let issuer = config::Issuer { claims: claim_names, admins, trust_emails, ..school() };
         let provider = Provider::start(issuer).await;
         provider.publish(&[&key]);
         let user = provider.sign_in(&key, claims).await.unwrap();

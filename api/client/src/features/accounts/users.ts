@@ -29,13 +29,18 @@ export class Users {
     await this.api.request('POST', `api/users/${encodeURIComponent(user)}/enable`);
   }
 
+  /** Confirms one of a user's `unconfirmed_emails`, or their `unconfirmed_name`. Their sessions end. */
+  async confirm(user: string, detail: { email: string } | { name: string }): Promise<void> {
+    await this.api.request('POST', `api/users/${encodeURIComponent(user)}/confirm`, detail);
+  }
+
   /** Makes `to` the organiser of all of a user's meetings. Returns their number. */
   async transferMeetings(user: string, to: string): Promise<number> {
     return (await this.api.request('POST', `api/users/${encodeURIComponent(user)}/transfer`, { user_id: to }))
       .transferred;
   }
 
-  /** Declares that two users are the same person, who continues as `to`. */
+  /** Declares that two users are the same person, who continues as `to`. That closes the former id. */
   async link(former: string, to: string): Promise<void> {
     await this.api.request('POST', `api/users/${encodeURIComponent(former)}/link`, { user_id: to });
   }
@@ -57,7 +62,10 @@ export class Users {
     return this.api.downloadFile(`api/people/${encodeURIComponent(user)}/export`);
   }
 
-  /** Deletes a user's account and personal data for good. With `isId`, `user` is never read as an email address. */
+  /**
+   * Deletes a user's account and personal data for good. `user` is an id, or `mailto:` and an address. A bare address names
+   * only a guest, and with `isId` nobody.
+   */
   async erase(user: string, { isId = false } = {}): Promise<void> {
     await this.api.request('DELETE', `api/people/${encodeURIComponent(user)}${isId ? '?is_id=true' : ''}`);
   }

@@ -20,6 +20,16 @@ export async function updateProfile(api: Api, change: ProfileChange): Promise<Cu
   return api.request('PATCH', 'api/me', change);
 }
 
+/** Emails a link to one of the user's `unconfirmed_emails`. */
+export async function requestEmailConfirmation(api: Api, email: string): Promise<void> {
+  await api.request('POST', 'api/me/emails/request', { email });
+}
+
+/** Confirms the address with that link or its token, which ends the user's sessions. */
+export async function confirmEmail(api: Api, token: string): Promise<void> {
+  await api.request('POST', 'api/me/emails/confirm', { token });
+}
+
 /** Changes the password, which revokes all tokens of the account. `api` stays signed in. */
 export async function changePassword(api: Api, oldPassword: string, newPassword: string): Promise<void> {
   const body = { old_password: oldPassword, new_password: newPassword };

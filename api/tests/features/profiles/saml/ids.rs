@@ -5,11 +5,14 @@ use std::sync::Arc;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use plenary_api::auth::{NameIdPolicy, SamlAttributes, SamlProvider, SamlRegistration, SamlUsers};
+use plenary_directory::directory::Directory as _;
+use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
 use super::provider::{Asked, MockSaml, PERSISTENT, SITE};
 use super::{provider_id, scene, sign_in, world_of};
 use crate::support::World;
+use crate::support::campus::succeed;
 
 const UNSPECIFIED: &str = "urn:oasis:names:tc:SAML:1.1:nameid-format:unspecified";
 
@@ -38,8 +41,8 @@ async fn id_of_tess(world: &World, provider: &MockSaml, lasting: &str) -> Value 
 }
 
 #[tokio::test]
-async fn a_new_person_with_a_former_username_at_keycloak_is_a_new_user() {
-    let provider = keycloak();
+async fn a_new_person_with_a_former_username_is_a_new_user() {
+    let provider = MockSaml::new();
     let mut world = world_of(&provider, SamlUsers::default());
     for id in ["G-1", "G-2"] {
         assert_eq!(id_of_tess(&world, &provider, id).await, id);
@@ -66,11 +69,84 @@ async fn existing_users_keep_their_ids_until_the_operator_asks_for_persistent_on
 }
 
 #[tokio::test]
-async fn keycloak_is_asked_for_nothing_new_while_older_nodes_may_answer() {
-    let (provider, mut world) = (keycloak(), World::at_cluster_version(5).await);
+async fn a_provider_is_asked_for_nothing_new_while_older_nodes_may_answer() {
+    for (version, provider, expected) in [(5, keycloak(), "tess"), (6, keycloak(), "G-1"), (6, MockSaml::new(), "tess")]
+    {
+        let mut world = World::at_cluster_version(version).await;
+        world.settings.url = Some(SITE.to_owned());
+        configure(&mut world, &provider, "metadata", NameIdPolicy::Automatic);
+        assert_eq!(id_of_tess(&world, &provider, "G-1").await, expected, "version {version}");
+    }
+}
+
+#[tokio::test]
+async fn a_new_provider_can_send_no_kind_of_reusable_id() {
+    let (world, provider) = scene();
+    let transient = "urn:oasis:names:tc:SAML:2.0:nameid-format:transient";
+    let address = "urn:oasis:names:tc:SAML:1.1:nameid-format:emailAddress";
+    for (format, attribute) in
+        [(UNSPECIFIED, "cn"), (address, "cn"), (transient, "uid"), (transient, "eduPersonPrincipalName")]
+    {
+        let respond = |asked: &Asked| {
+            provider.key.sign_assertion(&asked.response_with(0, &[(attribute, "ada")]).replace(PERSISTENT, format))
+        };
+        assert_eq!(sign_in(&world, respond).await, "reusable_id", "{format} {attribute}");
+    }
+}
+
+/// The id of the user `ada-7` with this name and address, or the cause of their refusal.
+async fn try_as(world: &World, provider: &MockSaml, format: &str, name: &str, address: &str) -> Value {
+    let sent = [("displayName", name), ("mail", address)];
+    let result =
+        sign_in(world, |asked| provider.key.sign_assertion(&asked.response_with(0, &sent).replace(PERSISTENT, format)))
+            .await;
+    result.get(0).unwrap_or(&result).clone()
+}
+
+#[tokio::test]
+async fn a_username_with_another_name_and_address_is_held_until_an_administrator_decides() {
+    let (provider, mut world) = (MockSaml::new(), World::at_cluster_version(6).await);
     world.settings.url = Some(SITE.to_owned());
     configure(&mut world, &provider, "metadata", NameIdPolicy::Automatic);
-    assert_eq!(id_of_tess(&world, &provider, "G-1").await, "tess");
+    let admin = world.token_with("root", "default", Some("admin"));
+    let attempt = async |name: &str, address: &str| try_as(&world, &provider, UNSPECIFIED, name, address).await;
+    assert_eq!(attempt("John Smith", "john@example.org").await, "ada-7");
+    assert_eq!(attempt("Jane Smith", "jane@example.org").await, "held", "also before the upgrade is complete");
+
+    world.directory.propose(None, Command::SetClusterVersion { version: 7 }).await.unwrap();
+    for (name, address, expected) in [
+        ("John Roe", "John@example.org", "ada-7"),
+        ("JOHN ROE", "roe@example.org", "ada-7"),
+        ("Jane Smith", "jane@example.org", "held"),
+        ("Jane Smith", "jane@example.org", "held"),
+    ] {
+        assert_eq!(attempt(name, address).await, expected, "{name} {address}");
+    }
+    let users = succeed(&world, "GET", "users?q=jane", Some(&admin), Value::Null).await;
+    assert_eq!(
+        json!([users["users"][0]["name"], users["users"][0]["unconfirmed_name"]]),
+        json!(["JOHN ROE", "Jane Smith"])
+    );
+    assert_eq!(world.directory.read_local().users_to_confirm().count(), 1);
+    let export = world.ask("GET", "/api/people/ada-7/export", Some(&admin), None).await;
+    assert!(export.text.contains("roe@example.org") && !export.text.contains("Jane"), "{}", export.text);
+
+    for (name, code) in [("Jim Smith", "NOT_FOUND"), ("Jane Smith", "")] {
+        let confirmed = world.ask("POST", "/api/users/ada-7/confirm", Some(&admin), Some(&json!({"name": name}))).await;
+        assert_eq!(confirmed.code(), code);
+    }
+    assert_eq!(attempt("Jane Smith", "jane@example.org").await, "ada-7");
+    assert_eq!(attempt("Jim Poe", "jim@example.org").await, "held");
+    succeed(&world, "DELETE", "people/ada-7", Some(&admin), Value::Null).await;
+    assert_eq!(attempt("Jim Poe", "jim@example.org").await, "ada-7");
+}
+
+#[tokio::test]
+async fn a_persistent_id_is_never_held() {
+    let (world, provider) = scene();
+    for (name, address) in [("Ada Byron", "byron@example.org"), ("Ada Lovelace", "lovelace@example.org")] {
+        assert_eq!(try_as(&world, &provider, PERSISTENT, name, address).await, "ada-7");
+    }
 }
 
 #[tokio::test]
@@ -86,7 +162,7 @@ async fn a_test_warns_of_each_id_that_may_be_reused_and_does_not_advise_keeping_
         (UNSPECIFIED, Some("number"), vec![]),
     ] {
         let attributes = SamlAttributes { user: source.map(str::to_owned), ..SamlAttributes::default() };
-        let world = world_of(&provider, SamlUsers { attributes, ..SamlUsers::default() });
+        let world = world_of(&provider, SamlUsers { attributes, name_id: NameIdPolicy::Any, ..SamlUsers::default() });
         let admin = world.token_with("root", "campus_123", Some("admin"));
         let ask = async |step: &str, body: Value| {
             world.ask("POST", &format!("/api/auth/sso/test/{step}"), Some(&admin), Some(&body)).await.json()["data"]

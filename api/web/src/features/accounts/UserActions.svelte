@@ -18,6 +18,11 @@
   import RoleField from './RoleField.svelte';
   import { ADMIN } from './roles';
 
+  interface Unconfirmed {
+    kind: 'email' | 'name';
+    value: string;
+  }
+
   interface Props {
     session: Session;
     user: TenantUser;
@@ -39,6 +44,7 @@
   let isTransferring = $state(false);
   let transferred = $state('');
   let role = $state<string | null>(null);
+  let toConfirm = $state.raw<Unconfirmed | undefined>();
   let reset = $state.raw<{ link: string; expires_at: string } | undefined>();
 
   const items = $derived.by(() => {
@@ -47,6 +53,8 @@
     const canSignIn = hasAccount || user.sign_in === 'provider';
     const denied = hasAccount ? undefined : words.role.fromProvider;
     const all: (MenuItem | false)[] = [
+      user.unconfirmed_name !== undefined && confirmation({ kind: 'name', value: user.unconfirmed_name }),
+      ...(user.unconfirmed_emails ?? []).map((value) => confirmation({ kind: 'email', value })),
       canSignIn && {
         name: 'change-role',
         label: words.role.change,
@@ -92,6 +100,16 @@
 
   function severe(action: 'disable' | 'remove' | 'erase', icon: MenuItem['icon']): MenuItem {
     return { name: `${action}-user`, label: words[action].action, icon, isSevere: true, run: () => (dialog = action) };
+  }
+
+  function confirmation(detail: Unconfirmed): MenuItem {
+    const label = words.confirm.action(detail.value);
+    return { name: `confirm-${detail.value}`, label, icon: 'check', run: () => (toConfirm = detail) };
+  }
+
+  async function confirm({ kind, value }: Unconfirmed): Promise<void> {
+    await users.confirm(user.user_id, kind === 'email' ? { email: value } : { name: value });
+    ondone(words.confirm.done);
   }
 
   function askForRole(): void {
@@ -164,6 +182,17 @@
     link={reset.link}
     onclose={() => (reset = undefined)}
   />
+{:else if toConfirm}
+  {@const detail = toConfirm}
+  <ActionDialog
+    title={words.confirm.action(detail.value)}
+    name="confirmation"
+    choices={[{ label: words.confirm.submit, testid: 'submit-confirmation', run: () => confirm(detail) }]}
+    dismiss={words.cancel}
+    onclose={() => (toConfirm = undefined)}
+  >
+    <p>{words.confirm[detail.kind](name)}</p>
+  </ActionDialog>
 {:else if isTransferring}
   <ChooseUserDialog
     api={session.api}

@@ -94,6 +94,9 @@
           {#if user.user_id === session.me.user_id}<span class="badge">{words.you}</span>{/if}
           {#if user.is_disabled}<span class="badge danger">{words.disable.badge}</span>{/if}
           {#if user.linked_user_ids}<span class="badge">{words.linked}</span>{/if}
+          {#if user.unconfirmed_emails ?? user.unconfirmed_name}<span class="badge warn">
+              {words.confirm.badge}
+            </span>{/if}
           {#if user.unverified && user.name}<span class="badge warn">{words.unverified}</span>{/if}
           {#if isOutsider(user) && user.user_id !== name}<small class="id quiet wrap-text" dir="ltr">
               {user.user_id}

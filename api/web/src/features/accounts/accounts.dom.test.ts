@@ -145,3 +145,10 @@ it('links a former user to the one who continues', async () => {
   expect(await server.received('POST /api/users/bob/link')).toEqual({ user_id: 'bobbie' });
   await isGone('link-user-dialog');
 });
+
+it.each([{ email: 'new@example.org' }, { name: 'Bob Roe' }])('confirms %o, as the list shows it', async (detail) => {
+  renderActionsForBob({ sign_in: 'provider', unconfirmed_emails: ['new@example.org'], unconfirmed_name: 'Bob Roe' });
+  await click('user-actions', `confirm-${detail.email ?? detail.name}`, 'submit-confirmation');
+  expect(await server.received('POST /api/users/bob/confirm')).toEqual(detail);
+  await isGone('confirmation-dialog');
+});

@@ -10,6 +10,7 @@ export const actions = {
   'account.set_user_type': "Changed a user's role",
   'account.create_reset_link': 'Created a link to reset a password',
   'account.set_password': 'Changed a password',
+  'account.confirm': 'Confirmed an address or a name',
   'account.disable': 'Disabled an account',
   'account.enable': 'Enabled an account',
   'account.remove': 'Removed an account',

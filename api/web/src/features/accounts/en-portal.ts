@@ -50,6 +50,16 @@ export const usersText = translated('users', {
   you: 'You',
   unverified: 'Name not verified',
   linked: 'Linked',
+  confirm: {
+    badge: 'Needs confirmation',
+    action: (value: string) => `Confirm “${value}”`,
+    email: (name: string) =>
+      `Do this only if you know that the address belongs to ${name}. They get access to all meetings to which it is invited, and have to sign in again.`,
+    name: (name: string) =>
+      `Somebody tried to sign in with the ID of ${name}, but with this name and another address. Confirm only if it is the same person: they get all of this user's meetings and recordings. Otherwise, transfer the meetings and erase this user, so that the newcomer starts as a new one.`,
+    submit: 'Confirm',
+    done: 'Confirmed. The user has to sign in again.',
+  },
   signIn: {
     password: 'Password',
     provider: 'Single sign-on',
@@ -140,7 +150,7 @@ export const usersText = translated('users', {
     title: (name: string) => `Link ${name} to another user`,
     field: 'User who continues',
     effect:
-      "Do this only if both are the same person, for example after a move to single sign-on. The user who continues takes over the meetings and the roles in them. Exporting or erasing one then covers both. This can't be undone.",
+      "Do this only if both are the same person, for example after a move to single sign-on. The user who continues takes over the meetings and the roles in them. Exporting or erasing one then covers both. A former single sign-on user can no longer sign in. This can't be undone.",
     confirm: 'Link users',
     done: 'The users were linked.',
   },

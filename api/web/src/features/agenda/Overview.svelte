@@ -16,6 +16,7 @@
   import JoinField from '../codes/JoinField.svelte';
   import PersonalRoom from '../codes/PersonalRoom.svelte';
   import PresetPrompt from '../policies/PresetPrompt.svelte';
+  import UnconfirmedEmails from '../profiles/UnconfirmedEmails.svelte';
   import { agendaText as words } from './en-portal';
   import HiddenMeetings from './HiddenMeetings.svelte';
   import { HomeLists } from './home.svelte';
@@ -76,6 +77,8 @@
   <div class="join"><JoinField /></div>
 </div>
 
+<!-- Without any address, the lists lack the meetings that have invited one. -->
+{#if session.me.email === null}<UnconfirmedEmails {session} />{/if}
 {#if lists.live.items.length > 0}<LiveNow meetings={lists.live.items} {now} {...hiding} />{/if}
 {#if lists.live.error !== undefined}<Failure error={lists.live.error} onretry={() => void refresh()} />{/if}
 <PresetPrompt me={session.me} />

@@ -6,7 +6,7 @@ export const outboxText = translated('outbox', {
   title: 'Outbox',
   intro: 'Invitations, reminders and other emails to your people, and whether the mail server has accepted them.',
   noServer:
-    'No mail server is set up, so emails wait here. You can open an email and pass on its text. The operator of the server can set “mail.smtp” in its configuration.',
+    "No mail server is set up, so emails wait here. Their personal links and telephone codes are hidden, so hosts have to share the meeting's link themselves. The operator of the server can set “mail.smtp” in its configuration.",
   all: 'All',
   statuses: { waiting: 'Waiting', failed: 'Failed', sent: 'Sent' },
   none: {

@@ -60,6 +60,18 @@ export const myAccountText = translated('myAccount', {
   eraseConfirm: 'Delete account',
   cancel: 'Cancel',
   eraseDenied: 'To have your data erased, ask an administrator of your organisation.',
+  unconfirmed: {
+    title: 'Confirm your email address',
+    hint: 'This address from your identity provider is new, or somebody else has it too. You see the meetings to which it is invited once you have confirmed it.',
+    noMail:
+      'This address from your identity provider is new, or somebody else has it too. To see the meetings to which it is invited, ask an administrator to confirm it.',
+    send: 'Send link',
+    sent: (email: string) => `A link is on its way to ${email}. It expires after an hour.`,
+    confirmed: 'Your address is confirmed. Sign in again to use it.',
+    signIn: 'Sign in',
+    deadLink: 'This link has expired, was already used, or is for another user.',
+    tooMany: 'You have requested several links. Use one of them, or try again in an hour.',
+  },
 });
 
 export const singleSignOnText = translated('singleSignOn', {

@@ -4,6 +4,7 @@
   import { myAccountText } from '../../features/profiles/en-portal';
   import MyData from '../../features/profiles/MyData.svelte';
   import Profile from '../../features/profiles/Profile.svelte';
+  import UnconfirmedEmails from '../../features/profiles/UnconfirmedEmails.svelte';
   import CalendarFeed from '../../features/scheduling/CalendarFeed.svelte';
   import Card from '../../portal/Card.svelte';
   import PageHeader from '../../portal/PageHeader.svelte';
@@ -17,6 +18,7 @@
   {#snippet children(session)}
     <div class="stack">
       <PageHeader {title} />
+      <UnconfirmedEmails {session} />
       <Profile {session} />
       <Card title={appearance} description={appearanceHint} testid="appearance"><ThemeChoice /></Card>
       {#if session.me.has_password}<ChangePassword {session} />{/if}

@@ -1671,6 +1671,7 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Rolle eines Benutzers geändert',
       'account.create_reset_link': 'Link zum Zurücksetzen eines Passworts erstellt',
       'account.set_password': 'Passwort geändert',
+      'account.confirm': 'Adresse oder Namen bestätigt',
       'account.disable': 'Konto deaktiviert',
       'account.enable': 'Konto aktiviert',
       'account.remove': 'Konto entfernt',
@@ -2163,11 +2164,24 @@ export const portal: PortalTexts = {
     eraseConfirm: 'Konto löschen',
     cancel: 'Abbrechen',
     eraseDenied: 'Wenden Sie sich an einen Administrator Ihrer Organisation, um Ihre Daten löschen zu lassen.',
+    unconfirmed: {
+      title: 'E-Mail-Adresse bestätigen',
+      hint: 'Diese Adresse von Ihrem Identitätsanbieter ist neu, oder jemand anderes hat sie auch. Sobald Sie sie bestätigt haben, sehen Sie die Meetings, zu denen sie eingeladen ist.',
+      noMail:
+        'Diese Adresse von Ihrem Identitätsanbieter ist neu, oder jemand anderes hat sie auch. Bitten Sie einen Administrator, sie zu bestätigen, damit Sie die Meetings sehen, zu denen sie eingeladen ist.',
+      send: 'Link senden',
+      sent: (email) => `Ein Link ist an ${email} unterwegs. Er läuft nach einer Stunde ab.`,
+      confirmed: 'Ihre Adresse ist bestätigt. Melden Sie sich erneut an, um sie zu verwenden.',
+      signIn: 'Anmelden',
+      deadLink: 'Dieser Link ist abgelaufen, wurde bereits verwendet oder gehört zu einem anderen Benutzer.',
+      tooMany:
+        'Sie haben bereits mehrere Links angefordert. Verwenden Sie einen davon oder versuchen Sie es in einer Stunde erneut.',
+    },
   },
   outbox: {
     intro: 'Einladungen, Erinnerungen und andere E-Mails an Ihre Benutzer – und ob der Mailserver sie angenommen hat.',
     noServer:
-      'Es ist kein Mailserver eingerichtet, daher warten die E-Mails hier. Sie können eine E-Mail öffnen und den Text weitergeben. Der Betreiber des Servers kann in der Konfiguration „mail.smtp“ festlegen.',
+      'Es ist kein Mailserver eingerichtet, daher warten die E-Mails hier. Persönliche Links und Telefoncodes sind ausgeblendet, daher müssen Hosts den Link zum Meeting selbst weitergeben. Der Betreiber des Servers kann in der Konfiguration „mail.smtp“ festlegen.',
     all: 'Alle',
     statuses: { waiting: 'Ausstehend', failed: 'Fehlgeschlagen', sent: 'Gesendet' },
     none: {
@@ -2967,6 +2981,16 @@ export const portal: PortalTexts = {
     you: 'Sie',
     unverified: 'Name nicht bestätigt',
     linked: 'Verknüpft',
+    confirm: {
+      badge: 'Bestätigung nötig',
+      action: (value) => `„${value}“ bestätigen`,
+      email: (name) =>
+        `Tun Sie das nur, wenn Sie wissen, dass die Adresse ${name} gehört. Die Person erhält Zugriff auf alle Meetings, zu denen die Adresse eingeladen ist, und muss sich erneut anmelden.`,
+      name: (name) =>
+        `Jemand wollte sich mit der ID von ${name} anmelden, aber mit diesem Namen und einer anderen Adresse. Bestätigen Sie nur, wenn es dieselbe Person ist: Sie erhält alle Meetings und Aufzeichnungen dieses Benutzers. Übertragen Sie andernfalls die Meetings und löschen Sie diesen Benutzer, damit die neue Person als neuer Benutzer beginnt.`,
+      submit: 'Bestätigen',
+      done: 'Bestätigt. Der Benutzer muss sich erneut anmelden.',
+    },
     signIn: {
       password: 'Passwort',
       provider: 'Single Sign-on',
@@ -3049,7 +3073,7 @@ export const portal: PortalTexts = {
       title: (name) => `${name} mit einem anderen Benutzer verknüpfen`,
       field: 'Künftiger Benutzer',
       effect:
-        'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Export und Löschung gelten dann für beide. Das lässt sich nicht rückgängig machen.',
+        'Tun Sie das nur, wenn beide dieselbe Person sind, etwa nach dem Wechsel zu Single Sign-on. Der künftige Benutzer übernimmt die Meetings und die Rollen darin. Export und Löschung gelten dann für beide. Ein bisheriger Single-Sign-on-Benutzer kann sich nicht mehr anmelden. Das lässt sich nicht rückgängig machen.',
       confirm: 'Benutzer verknüpfen',
       done: 'Die Benutzer wurden verknüpft.',
     },
@@ -3989,6 +4013,11 @@ export const mail: MailTexts = {
   account_unknown_inviter: 'Ein Administrator',
   account_link: 'Konto erstellen',
   account_expiry: 'Dieser Link ist persönlich. Er gilt einmalig bis {time}.',
+  address_subject: 'E-Mail-Adresse bestätigen: {email}',
+  address: 'Jemand möchte diese Adresse für das eigene Konto für Videomeetings verwenden.',
+  address_link: 'Adresse bestätigen',
+  address_unwanted:
+    'Der Link läuft nach einer Stunde ab. Wenn Sie das nicht waren, ignorieren Sie diese E-Mail und geben Sie den Link nicht weiter.',
   reset_subject: 'Passwort zurücksetzen: {email}',
   reset: 'Jemand hat angefordert, das Passwort Ihres Kontos zurückzusetzen.',
   reset_organisation: 'Organisation: {organisation}',

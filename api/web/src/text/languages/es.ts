@@ -1666,6 +1666,7 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Cambió el rol de un usuario',
       'account.create_reset_link': 'Creó un enlace para restablecer una contraseña',
       'account.set_password': 'Cambió una contraseña',
+      'account.confirm': 'Confirmó una dirección o un nombre',
       'account.disable': 'Desactivó una cuenta',
       'account.enable': 'Activó una cuenta',
       'account.remove': 'Eliminó una cuenta',
@@ -2161,11 +2162,23 @@ export const portal: PortalTexts = {
     eraseConfirm: 'Eliminar cuenta',
     cancel: 'Cancelar',
     eraseDenied: 'Para borrar sus datos, diríjase a un administrador de su organización.',
+    unconfirmed: {
+      title: 'Confirme su dirección de correo',
+      hint: 'Esta dirección de su proveedor de identidad es nueva, o la tiene también otra persona. Cuando la confirme, verá las reuniones a las que está invitada.',
+      noMail:
+        'Esta dirección de su proveedor de identidad es nueva, o la tiene también otra persona. Para ver las reuniones a las que está invitada, pida a un administrador que la confirme.',
+      send: 'Enviar enlace',
+      sent: (email) => `Se ha enviado un enlace a ${email}. Caduca en una hora.`,
+      confirmed: 'Su dirección está confirmada. Vuelva a iniciar sesión para usarla.',
+      signIn: 'Iniciar sesión',
+      deadLink: 'Este enlace ha caducado, ya se usó o es de otro usuario.',
+      tooMany: 'Ya ha solicitado varios enlaces. Use uno de ellos o vuelva a intentarlo dentro de una hora.',
+    },
   },
   outbox: {
     intro: 'Invitaciones, recordatorios y otros correos para sus usuarios, y si el servidor de correo los ha aceptado.',
     noServer:
-      'No hay un servidor de correo configurado, así que los correos esperan aquí. Puede abrir uno y reenviar su texto. El operador del servidor puede definir «mail.smtp» en la configuración.',
+      'No hay un servidor de correo configurado, así que los correos esperan aquí. Sus enlaces personales y códigos telefónicos están ocultos, por lo que los anfitriones deben compartir el enlace de la reunión. El operador del servidor puede definir «mail.smtp» en la configuración.',
     all: 'Todos',
     statuses: { waiting: 'En espera', failed: 'Con error', sent: 'Enviado' },
     none: {
@@ -2956,6 +2969,16 @@ export const portal: PortalTexts = {
     you: 'Usted',
     unverified: 'Nombre no verificado',
     linked: 'Vinculado',
+    confirm: {
+      badge: 'Requiere confirmación',
+      action: (value) => `Confirmar «${value}»`,
+      email: (name) =>
+        `Hágalo solo si sabe que la dirección pertenece a ${name}. Tendrá acceso a todas las reuniones a las que está invitada la dirección y deberá volver a iniciar sesión.`,
+      name: (name) =>
+        `Alguien intentó iniciar sesión con el ID de ${name}, pero con este nombre y otra dirección. Confirme solo si es la misma persona: recibirá todas las reuniones y grabaciones de este usuario. Si no, transfiera las reuniones y borre este usuario, para que la nueva persona empiece como un usuario nuevo.`,
+      submit: 'Confirmar',
+      done: 'Confirmado. El usuario debe volver a iniciar sesión.',
+    },
     signIn: {
       password: 'Contraseña',
       provider: 'Inicio de sesión único',
@@ -3038,7 +3061,7 @@ export const portal: PortalTexts = {
       title: (name) => `Vincular a ${name} con otro usuario`,
       field: 'Usuario que continúa',
       effect:
-        'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. Exportar o borrar a uno abarca entonces a ambos. No se puede deshacer.',
+        'Hágalo solo si ambos son la misma persona, por ejemplo tras pasar al inicio de sesión único. El usuario que continúa asume las reuniones y los roles en ellas. Exportar o borrar a uno abarca entonces a ambos. Un usuario anterior de inicio de sesión único ya no podrá iniciar sesión. No se puede deshacer.',
       confirm: 'Vincular usuarios',
       done: 'Se vincularon los usuarios.',
     },
@@ -3977,6 +4000,10 @@ export const mail: MailTexts = {
   account_unknown_inviter: 'Un administrador',
   account_link: 'Cree su cuenta',
   account_expiry: 'Este enlace es personal. Funciona una sola vez, hasta el {time}.',
+  address_subject: 'Confirme su dirección de correo: {email}',
+  address: 'Alguien quiere usar esta dirección en su cuenta de videorreuniones.',
+  address_link: 'Confirmar dirección',
+  address_unwanted: 'El enlace caduca en una hora. Si no fue usted, ignore este correo y no comparta el enlace.',
   reset_subject: 'Restablezca su contraseña: {email}',
   reset: 'Alguien solicitó restablecer la contraseña de su cuenta.',
   reset_organisation: 'Organización: {organisation}',

@@ -1690,6 +1690,7 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'A modifié le rôle d’un utilisateur',
       'account.create_reset_link': 'A créé un lien de réinitialisation de mot de passe',
       'account.set_password': 'A modifié un mot de passe',
+      'account.confirm': 'A confirmé une adresse ou un nom',
       'account.disable': 'A désactivé un compte',
       'account.enable': 'A réactivé un compte',
       'account.remove': 'A supprimé un compte',
@@ -2186,12 +2187,24 @@ export const portal: PortalTexts = {
     eraseConfirm: 'Supprimer le compte',
     cancel: 'Annuler',
     eraseDenied: 'Pour faire effacer vos données, contactez un administrateur de votre organisation.',
+    unconfirmed: {
+      title: 'Confirmez votre adresse e-mail',
+      hint: 'Cette adresse de votre fournisseur d’identité est nouvelle, ou une autre personne l’a aussi. Une fois confirmée, elle vous donne accès aux réunions auxquelles elle est invitée.',
+      noMail:
+        'Cette adresse de votre fournisseur d’identité est nouvelle, ou une autre personne l’a aussi. Pour voir les réunions auxquelles elle est invitée, demandez à un administrateur de la confirmer.',
+      send: 'Envoyer le lien',
+      sent: (email) => `Un lien a été envoyé à ${email}. Il expire au bout d’une heure.`,
+      confirmed: 'Votre adresse est confirmée. Reconnectez-vous pour l’utiliser.',
+      signIn: 'Se connecter',
+      deadLink: 'Ce lien a expiré, a déjà été utilisé ou concerne un autre utilisateur.',
+      tooMany: 'Vous avez déjà demandé plusieurs liens. Utilisez l’un d’eux ou réessayez dans une heure.',
+    },
   },
   outbox: {
     intro:
       'Les invitations, rappels et autres e-mails destinés à vos utilisateurs, et leur acceptation par le serveur de messagerie.',
     noServer:
-      'Aucun serveur de messagerie n’est configuré\u00a0: les e-mails restent en attente ici. Vous pouvez en ouvrir un et transmettre son texte. L’exploitant du serveur peut définir «\u00a0mail.smtp\u00a0» dans la configuration.',
+      'Aucun serveur de messagerie n’est configuré\u00a0: les e-mails restent en attente ici. Leurs liens personnels et codes téléphoniques sont masqués\u00a0: les hôtes doivent partager eux-mêmes le lien de la réunion. L’exploitant du serveur peut définir «\u00a0mail.smtp\u00a0» dans la configuration.',
     all: 'Tous',
     statuses: { waiting: 'En attente', failed: 'Échec', sent: 'Envoyé' },
     none: {
@@ -3000,6 +3013,16 @@ export const portal: PortalTexts = {
     you: 'Vous',
     unverified: 'Nom non vérifié',
     linked: 'Associé',
+    confirm: {
+      badge: 'À confirmer',
+      action: (value) => `Confirmer «\u00a0${value}\u00a0»`,
+      email: (name) =>
+        `Ne le faites que si vous savez que l’adresse appartient à ${name}. Cette personne aura accès à toutes les réunions auxquelles l’adresse est invitée et devra se reconnecter.`,
+      name: (name) =>
+        `Quelqu’un a tenté de se connecter avec l’identifiant de ${name}, mais avec ce nom et une autre adresse. Ne confirmez que s’il s’agit de la même personne\u00a0: elle obtient toutes les réunions et tous les enregistrements de cet utilisateur. Sinon, transférez les réunions et effacez cet utilisateur, pour que la nouvelle personne commence comme nouvel utilisateur.`,
+      submit: 'Confirmer',
+      done: 'Confirmé. L’utilisateur doit se reconnecter.',
+    },
     signIn: {
       password: 'Mot de passe',
       provider: 'Authentification unique',
@@ -3083,7 +3106,7 @@ export const portal: PortalTexts = {
       title: (name) => `Associer ${name} à un autre utilisateur`,
       field: 'Utilisateur conservé',
       effect:
-        'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. L’export ou l’effacement de l’un porte alors sur les deux. Cette action est irréversible.',
+        'Ne le faites que s’il s’agit de la même personne, par exemple après le passage à l’authentification unique. L’utilisateur conservé reprend les réunions et les rôles associés. L’export ou l’effacement de l’un porte alors sur les deux. Un ancien utilisateur de l’authentification unique ne peut plus se connecter. Cette action est irréversible.',
       confirm: 'Associer les utilisateurs',
       done: 'Les utilisateurs ont été associés.',
     },
@@ -4031,6 +4054,11 @@ export const mail: MailTexts = {
   account_unknown_inviter: 'Un administrateur',
   account_link: 'Créer votre compte',
   account_expiry: 'Ce lien est personnel. Il est valable une seule fois, jusqu’au {time}.',
+  address_subject: 'Confirmez votre adresse e-mail\u00a0: {email}',
+  address: 'Quelqu’un souhaite utiliser cette adresse pour son compte de visioconférence.',
+  address_link: 'Confirmer l’adresse',
+  address_unwanted:
+    'Le lien expire au bout d’une heure. Si ce n’était pas vous, ignorez cet e-mail et ne transmettez pas le lien.',
   reset_subject: 'Réinitialisez votre mot de passe\u00a0: {email}',
   reset: 'Quelqu’un a demandé la réinitialisation du mot de passe de votre compte.',
   reset_organisation: 'Organisation\u00a0: {organisation}',

@@ -1656,6 +1656,7 @@ export const portal: PortalTexts = {
       'account.set_user_type': 'Alterou a função de um usuário',
       'account.create_reset_link': 'Criou um link de redefinição de senha',
       'account.set_password': 'Alterou uma senha',
+      'account.confirm': 'Confirmou um endereço ou um nome',
       'account.disable': 'Desativou uma conta',
       'account.enable': 'Ativou uma conta',
       'account.remove': 'Removeu uma conta',
@@ -2148,12 +2149,24 @@ export const portal: PortalTexts = {
     eraseConfirm: 'Excluir conta',
     cancel: 'Cancelar',
     eraseDenied: 'Para apagar seus dados, peça a um administrador da sua organização.',
+    unconfirmed: {
+      title: 'Confirme seu endereço de e-mail',
+      hint: 'Este endereço do seu provedor de identidade é novo, ou outra pessoa também o tem. Depois de confirmá-lo, você verá as reuniões para as quais ele foi convidado.',
+      noMail:
+        'Este endereço do seu provedor de identidade é novo, ou outra pessoa também o tem. Para ver as reuniões para as quais ele foi convidado, peça a um administrador que o confirme.',
+      send: 'Enviar link',
+      sent: (email) => `Um link foi enviado para ${email}. Ele expira em uma hora.`,
+      confirmed: 'Seu endereço foi confirmado. Faça login novamente para usá-lo.',
+      signIn: 'Fazer login',
+      deadLink: 'Este link expirou, já foi usado ou é de outro usuário.',
+      tooMany: 'Você já pediu vários links. Use um deles ou tente novamente em uma hora.',
+    },
   },
   outbox: {
     intro:
       'Convites, lembretes e outros e-mails para as pessoas da sua organização, e se o servidor de e-mail os aceitou.',
     noServer:
-      'Não há servidor de e-mail configurado, por isso os e-mails ficam aguardando aqui. Você pode abrir um e-mail e encaminhar o texto. O operador do servidor pode definir “mail.smtp” na configuração.',
+      'Não há servidor de e-mail configurado, por isso os e-mails ficam aguardando aqui. Os links pessoais e os códigos de telefone ficam ocultos, então os anfitriões precisam compartilhar o link da reunião. O operador do servidor pode definir “mail.smtp” na configuração.',
     all: 'Todos',
     statuses: { waiting: 'Pendente', failed: 'Com falha', sent: 'Enviado' },
     none: {
@@ -2936,6 +2949,16 @@ export const portal: PortalTexts = {
     you: 'Você',
     unverified: 'Nome não verificado',
     linked: 'Vinculado',
+    confirm: {
+      badge: 'Requer confirmação',
+      action: (value) => `Confirmar “${value}”`,
+      email: (name) =>
+        `Faça isso somente se souber que o endereço pertence a ${name}. A pessoa terá acesso a todas as reuniões para as quais o endereço foi convidado e precisará fazer login novamente.`,
+      name: (name) =>
+        `Alguém tentou fazer login com o ID de ${name}, mas com este nome e outro endereço. Confirme somente se for a mesma pessoa: ela recebe todas as reuniões e gravações deste usuário. Caso contrário, transfira as reuniões e apague este usuário, para que a nova pessoa comece como um novo usuário.`,
+      submit: 'Confirmar',
+      done: 'Confirmado. O usuário precisa fazer login novamente.',
+    },
     signIn: {
       password: 'Senha',
       provider: 'Login único',
@@ -3018,7 +3041,7 @@ export const portal: PortalTexts = {
       title: (name) => `Vincular ${name} a outro usuário`,
       field: 'Usuário que continua',
       effect:
-        'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Exportar ou apagar um passa a abranger os dois. Não é possível desfazer.',
+        'Faça isso somente se ambos forem a mesma pessoa, por exemplo após a mudança para o login único. O usuário que continua assume as reuniões e as funções nelas. Exportar ou apagar um passa a abranger os dois. Um usuário anterior de login único não pode mais fazer login. Não é possível desfazer.',
       confirm: 'Vincular usuários',
       done: 'Os usuários foram vinculados.',
     },
@@ -3954,6 +3977,10 @@ export const mail: MailTexts = {
   account_unknown_inviter: 'Um administrador',
   account_link: 'Crie sua conta',
   account_expiry: 'Este link é pessoal. Ele funciona uma única vez, até {time}.',
+  address_subject: 'Confirme seu endereço de e-mail: {email}',
+  address: 'Alguém quer usar este endereço na própria conta de reuniões por vídeo.',
+  address_link: 'Confirmar endereço',
+  address_unwanted: 'O link expira em uma hora. Se não foi você, ignore este e-mail e não repasse o link.',
   reset_subject: 'Redefina sua senha: {email}',
   reset: 'Alguém pediu para redefinir a senha da sua conta.',
   reset_organisation: 'Organização: {organisation}',

@@ -254,11 +254,15 @@ impl Command {
             ) => keeps_access(NONE),
             Self::Profile(command) => match command {
                 ProfileCommand::SignIn { .. }
+                | ProfileCommand::Confirm { .. }
                 | ProfileCommand::MailResetLinks { .. }
                 | ProfileCommand::RecordResetLink { .. }
                 | ProfileCommand::SignOut { .. }
                 | ProfileCommand::EndSession { .. } => changes_access(NONE),
-                ProfileCommand::Update { .. } => keeps_access(NONE),
+                ProfileCommand::Update { .. }
+                | ProfileCommand::HoldSignIn { .. }
+                | ProfileCommand::MailAddressLink { .. }
+                | ProfileCommand::NoteSelfErasure { .. } => keeps_access(NONE),
             },
             Self::Question(
                 QuestionCommand::Ask { .. }

@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod api_keys;
 pub(crate) mod appointments;
+mod confirmations;
 pub(crate) mod import;
 mod invitation_mails;
 mod issued;

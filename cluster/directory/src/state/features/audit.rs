@@ -314,6 +314,7 @@ impl State {
         }
         if let Command::Profile(
             ProfileCommand::RecordResetLink { tenant, user }
+            | ProfileCommand::Confirm { tenant, user, .. }
             | ProfileCommand::SignOut { user: Some((tenant, user)), .. },
         ) = command
         {

@@ -12,7 +12,8 @@ use uuid::Uuid;
 use crate::format::{enum_layout, struct_layout};
 use crate::model::versions::FORMAT;
 use crate::model::{
-    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, RoomId, SessionId, Timestamp,
+    DiskStatus, Drain, MeetingId, Node, NodeAddresses, NodeId, NodeNames, NodeStatus, Profile, RoomId, SessionId,
+    Timestamp,
 };
 use crate::placement;
 use crate::state::index::nodes::Summary;
@@ -271,6 +272,7 @@ impl State {
         let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
         let (stored_links, tracked_idle_meetings) = (self.stores_links(), self.tracks_idle_meetings());
         let (withheld_tracks, queued_deletions) = (self.withholds_tracks(), self.queues_deletions());
+        let had_confirmations = self.cluster_version() >= Profile::CONFIRMATIONS_SINCE_VERSION;
         self.cluster_version = self.cluster_version.max(version);
         if !withheld_tracks && self.withholds_tracks() {
             self.withhold_default_tracks();
@@ -280,6 +282,10 @@ impl State {
         }
         if self.stores_links() && !stored_links {
             self.recover_links();
+        }
+        if !had_confirmations && self.cluster_version() >= Profile::CONFIRMATIONS_SINCE_VERSION {
+            self.find_contested_links();
+            self.doubt_shared_addresses();
         }
         if !tracked_vacancies {
             self.note_empty_meetings();

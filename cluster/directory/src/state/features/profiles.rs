@@ -1,7 +1,7 @@
-//! What users do with their own identity: preferences, single sign-on and password resets.
+//! What users do with their own identity: preferences, single sign-on, confirmations and password resets.
 
 pub(crate) mod ended_sessions;
-mod reset;
+mod mailed_links;
 pub(crate) mod sign_outs;
 
 use std::sync::Arc;
@@ -19,7 +19,15 @@ pub enum ProfileCommand {
     /// Changes a user's preferences, and the name of their account.
     Update { tenant: TenantId, user: UserId, patch: Arc<ProfilePatch> },
     /// Records a single sign-on at the provider with this issuer URL.
-    SignIn { tenant: TenantId, user: UserId, issuer: String, has_persistent_id: bool },
+    SignIn { tenant: TenantId, user: UserId, issuer: String, has_persistent_id: bool, unconfirmed_emails: Vec<String> },
+    /// Stores [`Profile::unconfirmed_name`].
+    HoldSignIn { tenant: TenantId, user: UserId, name: String },
+    /// Makes an unconfirmed address or name the user's own, and ends their sessions, which lack it.
+    Confirm { tenant: TenantId, user: UserId, email: Option<String>, name: Option<String> },
+    /// Queues an email with a link that confirms one of the user's unconfirmed addresses.
+    MailAddressLink { tenant: TenantId, user: UserId, address: String },
+    /// Remembers that a user is erasing themselves, so that their next sign-in does not count as a first one.
+    NoteSelfErasure { user: Pseudonym },
     /// Queues an email with a reset link for each of these accounts. The list is empty for an unknown address, so that
     /// every request takes the same time and advances the revision.
     MailResetLinks { accounts: Vec<(TenantId, UserId)> },
@@ -53,15 +61,20 @@ impl ProfilePatch {
     }
 }
 
-struct_layout!(Profile { language, timezone, issuer, created_revision } since 4 { browser_language } since 6 { has_persistent_id });
+struct_layout!(Profile { language, timezone, issuer, created_revision } since 4 { browser_language } since 6 { has_persistent_id }
+    since 7 { unconfirmed_emails, unconfirmed_name });
 struct_layout!(ProfilePatch { name, language, timezone } since 4 { browser_language });
 enum_layout!(ProfileCommand {
     0 since 3: Update { tenant, user, patch },
-    1 since 3: SignIn { tenant, user, issuer; since 6 has_persistent_id },
+    1 since 3: SignIn { tenant, user, issuer; since 6 has_persistent_id; since 7 unconfirmed_emails },
     2 since 3: MailResetLinks { accounts },
     3 since 3: RecordResetLink { tenant, user },
     4 since 4: SignOut { request, labels; since 5 user },
     420 since 5: EndSession { tenant, user, session },
+    421 since 7: HoldSignIn { tenant, user, name },
+    422 since 7: Confirm { tenant, user, email, name },
+    423 since 7: MailAddressLink { tenant, user, address },
+    424 since 7: NoteSelfErasure { user },
 });
 
 impl FeatureCommand for ProfileCommand {
@@ -75,9 +88,12 @@ impl FeatureCommand for ProfileCommand {
             Self::Update { patch, .. } if patch.is_automatic() => Properties::default(),
             Self::Update { .. } => Properties::audited("account.update").by_anyone(),
             Self::SignIn { .. } => Properties::audited("account.sign_in").by_anyone().frees_space(),
-            Self::MailResetLinks { .. } => Properties::default(),
+            Self::MailResetLinks { .. } | Self::MailAddressLink { .. } | Self::HoldSignIn { .. } => {
+                Properties::default()
+            }
+            Self::Confirm { .. } => Properties::audited("account.confirm").by_anyone(),
             Self::RecordResetLink { .. } => Properties::audited("account.create_reset_link").frees_space(),
-            Self::EndSession { .. } => Properties::default().frees_space(),
+            Self::EndSession { .. } | Self::NoteSelfErasure { .. } => Properties::default().frees_space(),
             Self::SignOut { .. } => Properties::audited("user.back_channel_logout").by_anyone().frees_space(),
         }
     }
@@ -85,12 +101,25 @@ impl FeatureCommand for ProfileCommand {
     fn execute(&self, state: &mut State, _: Option<&Author>) -> Result<Applied, Rejection> {
         match self {
             Self::Update { tenant, user, patch } => state.update_profile(tenant, user, patch)?,
-            Self::SignIn { tenant, user, issuer, has_persistent_id } => {
-                check_size([issuer])?;
+            Self::SignIn { tenant, user, issuer, has_persistent_id, unconfirmed_emails } => {
+                check_size([issuer, &unconfirmed_emails.concat()])?;
                 state.change_profile(tenant, user, |profile| {
                     (profile.issuer, profile.has_persistent_id) = (Some(issuer.clone()), *has_persistent_id);
+                    (profile.unconfirmed_emails, profile.unconfirmed_name) = (unconfirmed_emails.clone(), None);
                 });
                 state.delete_expired_sign_outs();
+            }
+            Self::HoldSignIn { tenant, user, name } => {
+                check_size([name])?;
+                state.person(tenant, user).ok_or(Rejection::PersonNotFound)?;
+                state.change_profile(tenant, user, |profile| profile.unconfirmed_name = Some(name.clone()));
+            }
+            Self::Confirm { tenant, user, email, name } => {
+                state.confirm(tenant, user, email.as_ref(), name.as_ref())?
+            }
+            Self::MailAddressLink { tenant, user, address } => state.mail_address_link(tenant, user, address)?,
+            Self::NoteSelfErasure { user } => {
+                state.self_erasures.insert(user.number(), ());
             }
             Self::SignOut { request, labels, .. } => state.sign_out(*request, labels)?,
             Self::EndSession { tenant, user, session } => state.end_user_session(tenant, user, *session),
@@ -112,6 +141,12 @@ impl State {
     /// The provider of each user's latest sign-in, with [`Profile::has_persistent_id`]. It visits all profiles.
     pub fn sign_ins(&self) -> impl Iterator<Item = (&str, bool)> {
         self.profiles.values().filter_map(|profile| Some((profile.issuer.as_deref()?, profile.has_persistent_id)))
+    }
+
+    /// Whether the user with this pseudonym has ever erased themselves after a sign-in at a provider.
+    #[must_use]
+    pub fn has_erased_themselves(&self, user: Pseudonym) -> bool {
+        self.self_erasures.contains_key(&user.number())
     }
 
     fn update_profile(&mut self, tenant: &TenantId, user: &UserId, patch: &ProfilePatch) -> Result<(), Rejection> {

@@ -66,6 +66,14 @@ impl State {
                 return Err(Rejection::KeyNotFound);
             }
             (_, Some(user)) if self.is_disabled(&author.tenant, user) => return Err(AccountRejection::Disabled.into()),
+            (key, Some(user))
+                if self.cluster_version() >= 7
+                    && self.is_closed(&author.tenant, user)
+                    // An administrator has made such a key for the person, whoever gets their id.
+                    && key.and_then(|key| self.key(key)).is_none_or(|key| key.user != *user) =>
+            {
+                return Err(AccountRejection::Disabled.into());
+            }
             (None, Some(user))
                 if (manages_accounts || !secrets.is_empty()) && self.is_account_removed(&author.tenant, user) =>
             {

@@ -27,6 +27,10 @@ pub enum AccountRejection {
     /// The cluster has reached the limit of sign-outs that it remembers.
     #[error("too many recent sign-outs")]
     TooManySignOuts,
+    #[error("the user has no such unconfirmed address or name")]
+    NothingToConfirm,
+    #[error("the user has requested too many links to confirm an address")]
+    TooManyAddressLinks,
 }
 
 enum_layout!(AccountRejection {
@@ -38,4 +42,6 @@ enum_layout!(AccountRejection {
     212 since 3: ImportInterrupted,
     220 since 4: Disabled,
     225 since 4: TooManySignOuts,
+    720 since 7: NothingToConfirm,
+    721 since 7: TooManyAddressLinks,
 });

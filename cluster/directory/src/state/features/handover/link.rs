@@ -1,5 +1,7 @@
 //! Lets a person continue under another user id, as after a move to an identity provider.
 
+use std::collections::BTreeSet;
+
 use super::DEVICES_FOLLOW_SINCE_VERSION;
 use crate::model::{AuditEntry, Meeting, MeetingId, Participant, ParticipantStatus, Role, SubjectId, TenantId, UserId};
 use crate::state::archives::deferred::{Deferred, Work};
@@ -21,6 +23,38 @@ impl State {
         }
     }
 
+    /// Finds the [`Self::contested_links`]: former ids that own a meeting again, or have acted since their latest link.
+    pub(crate) fn find_contested_links(&mut self) {
+        let closed = |tenant: &TenantId, subject: SubjectId| {
+            let user = self.owner(subject).filter(|user| self.is_closed(tenant, user))?;
+            Some((tenant.clone(), user.clone()))
+        };
+        let linked = |entry: &AuditEntry| {
+            let (from, _) = entry.about.as_ref().filter(|_| entry.action == "user.link")?.split_once('>')?;
+            closed(&entry.tenant, SubjectId::new(from.parse().ok()?))
+        };
+        let mut used = BTreeSet::new();
+        for entry in self.audit(0) {
+            used.extend(closed(&entry.tenant, entry.subject));
+            if let Some(former) = linked(entry) {
+                used.remove(&former);
+            }
+        }
+        let is_moving = |tenant: &TenantId, user: &UserId| {
+            let mut links = self.deferred.values().filter(|one| matches!(one.work, Work::Link { .. }));
+            links.any(|one| one.identity.tenant() == tenant && one.identity.user() == user)
+        };
+        let owners = self.linked_ids.keys().filter(|(tenant, user)| {
+            self.is_closed(tenant, user)
+                && self.meetings_created_by(tenant, user).next().is_some()
+                && !is_moving(tenant, user)
+        });
+        used.extend(owners.cloned());
+        for former in used {
+            self.contested_links.insert(former, ());
+        }
+    }
+
     pub(super) fn link_users(&mut self, tenant: &TenantId, from: &UserId, to: &UserId) {
         let links = self
             .recorded_secrets(tenant, from)
@@ -39,6 +73,7 @@ impl State {
             self.link_in_meeting(id, &identity, to);
         }
         self.review_secrets_of(tenant, to);
+        self.confirm_addresses_of(tenant, from, to);
         self.defer(Deferred { identity, work: Work::Link { to: to.clone() } });
     }
 

@@ -43,6 +43,24 @@ fn links_of_cluster_version_5_are_recovered_from_the_audit_trail() {
 }
 
 #[test]
+fn version_7_finds_the_former_ids_that_were_used_after_their_link_and_refuses_further_commands() {
+    let mut log = lecture(6, &["dan", "eve", "fay"]);
+    let create =
+        |n: u128, who: &str| Command::CreateMeeting(Arc::new(NewMeeting { creator: user(who), ..new_meeting(n) }));
+    for from in ["bob", "cyd", "dan", "eve"] {
+        log.run_for(webhooks::author("root", 99), link(from, "fay"));
+    }
+    // The audit trail shows Bob's and Dan's use. Cyd's entry is gone, but the meeting is not.
+    log.run_for(webhooks::author("bob", 2), create(201, "ada"));
+    log.run(create(202, "cyd"));
+    log.run_for(webhooks::author("dan", 4), create(203, "dan"));
+    log.run_for(webhooks::author("root", 99), link("dan", "fay"));
+    log.run(Command::SetClusterVersion { version: 7 });
+    assert_eq!(Vec::from_iter(log.state.contested_links().map(|(_, id)| id.as_str())), ["bob", "cyd"]);
+    assert_eq!(log.run_for(webhooks::author("eve", 5), create(204, "eve")), refused(AccountRejection::Disabled.into()));
+}
+
+#[test]
 fn the_latest_link_of_an_id_counts() {
     let mut log = lecture(6, &[]);
     for (from, to, expected) in [

@@ -12,6 +12,7 @@ enum_layout!(MailKind {
     5 since 3: PasswordReset { user, password_revision },
     10 since 3: AccountInvitation { invitation },
     11 since 6: Confirmation { name },
+    12 since 7: AddressConfirmation { user },
 });
 enum_layout!(WebhookProblem { 0 since 2: Failing { since }, 1 since 2: ReceiverGone, 2 since 2: CreatorRemoved });
 enum_layout!(MailStatus { 0: Waiting { until }, 1: Sent, 2: Failed });

@@ -56,6 +56,7 @@ impl Log {
             MailKind::PasswordReset { .. } => "password reset",
             MailKind::Webhook { .. } => "webhook",
             MailKind::Confirmation { .. } => "confirmation",
+            MailKind::AddressConfirmation { .. } => "address confirmation",
         };
         self.mails().into_iter().map(|mail| (kind(mail), mail.address.as_str())).collect()
     }

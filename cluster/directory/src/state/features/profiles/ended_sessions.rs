@@ -78,6 +78,7 @@ mod tests {
             user: user("ada"),
             issuer,
             has_persistent_id: false,
+            unconfirmed_emails: Vec::new(),
         }));
         let now = log.state.now().millis();
         let session = |id: u64| UserSession { id, expires_at: Timestamp::from_millis(now + id.cast_signed()) };

@@ -98,6 +98,7 @@ mod tests {
                 user: user("ada"),
                 issuer,
                 has_persistent_id: false,
+                unconfirmed_emails: Vec::new(),
             }));
         }
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::model::{TenantId, UserId};
+use crate::model::{TenantId, UserId, UserKind};
 use crate::state::{HandoverRejection, PersonIdentity, State};
 
 /// The maximum number of ids of one person. An erasure stores all of them in one row.
@@ -28,6 +28,26 @@ impl State {
         self.linked_ids(tenant, user).first().unwrap_or(user)
     }
 
+    /// Whether nobody may use an id any more, because it was linked to another. Its issuer could give it to a newcomer,
+    /// whose data would count as the linked person's. The id of an account is never given out again.
+    #[must_use]
+    pub fn is_closed(&self, tenant: &TenantId, user: &UserId) -> bool {
+        // Every request with a token asks.
+        !self.linked_ids.is_empty() && self.current_id(tenant, user) != user && user.kind() != UserKind::Account
+    }
+
+    /// The former ids that somebody used after their link, which was possible before cluster version 7. They may have
+    /// the data of two people, until an administrator links them again.
+    pub fn contested_links(&self) -> impl Iterator<Item = &(TenantId, UserId)> {
+        self.contested_links.keys()
+    }
+
+    /// One of the person's ids that is among the [`Self::contested_links`].
+    #[must_use]
+    pub fn contested_id<'i>(&self, identity: &'i PersonIdentity) -> Option<&'i UserId> {
+        identity.ids().find(|id| self.contested_links.contains_key(&(identity.tenant.clone(), (*id).clone())))
+    }
+
     /// The ids that a user continues. Empty if the user's own id is a former one.
     pub(crate) fn former_ids(&self, tenant: &TenantId, user: &UserId) -> &[UserId] {
         self.linked_ids(tenant, user).split_first().filter(|(current, _)| *current == user).map_or(&[], |(_, ids)| ids)
@@ -51,6 +71,9 @@ impl State {
         if ids.len() > LINKED_IDS_MAX {
             return Err(HandoverRejection::TooManyIds);
         }
+        for id in [from].into_iter().chain(ids.first()) {
+            self.contested_links.remove(&(tenant.clone(), id.clone()));
+        }
         self.put_linked_ids(tenant, left);
         self.put_linked_ids(tenant, ids);
         Ok(())
@@ -72,7 +95,9 @@ impl State {
     pub(crate) fn delete_links(&mut self, identity: &PersonIdentity) {
         if !identity.former_ids.is_empty() {
             for id in identity.ids() {
-                self.linked_ids.remove(&(identity.tenant.clone(), id.clone()));
+                let key = (identity.tenant.clone(), id.clone());
+                self.linked_ids.remove(&key);
+                self.contested_links.remove(&key);
             }
         }
     }
