@@ -220,7 +220,7 @@ async fn registration_needs_a_mail_server_guests_and_no_password() {
 }
 
 #[tokio::test]
-async fn registrations_are_exported_and_erased_and_the_unapproved_go_with_the_end() {
+async fn registrations_are_exported_and_erased_and_unconfirmed_ones_go_with_the_end() {
     let lesson = webinar("approval").await;
     let world = &lesson.server.world;
     let [ada, bob, cyd, dan] = ["ada", "bob", "cyd", "dan"].map(|name| format!("{name}@example.net"));
@@ -243,8 +243,35 @@ async fn registrations_are_exported_and_erased_and_the_unapproved_go_with_the_en
     assert_eq!(lesson.registrations().await, json!([[cyd, "pending", false]]), "a rehearsal keeps them");
     lesson.host("POST", "/start", json!({})).await;
     lesson.host("POST", "/end", json!({})).await;
-    assert_eq!((lesson.registrations().await, lesson.mails(&dan)), (json!([]), vec![]));
+    assert_eq!((lesson.registrations().await, lesson.mails(&dan)), (json!([[cyd, "pending", false]]), vec![]));
     assert_eq!(world.archive().await, 1);
+}
+
+#[tokio::test]
+async fn unapproved_registrations_are_archived_with_their_meeting_where_exports_and_erasures_find_them() {
+    let lesson = webinar("approval").await;
+    let world = &lesson.server.world;
+    let [ada, bob] = ["ada", "bob"].map(|name| format!("{name}@example.net"));
+    for address in [&ada, &bob] {
+        lesson.register(address).await;
+    }
+    lesson.host("PATCH", "/registrations", json!({"emails": [bob], "status": "declined"})).await;
+    lesson.host("POST", "/start", json!({})).await;
+    lesson.host("POST", "/end", json!({})).await;
+    assert_eq!(world.archive().await, 1);
+    assert_eq!(lesson.registrations().await, json!([[ada, "pending", false], [bob, "declined", false]]));
+
+    let export = as_admin(world, "GET", &format!("people/mailto:{ada}/export"), Value::Null).await;
+    assert_eq!(
+        export["registration_requests"].as_array().map(|all| (all.len(), &all[0]["email"])),
+        Some((1, &json!(ada)))
+    );
+    as_admin(world, "DELETE", &format!("people/mailto:{ada}"), Value::Null).await;
+    assert_eq!(lesson.registrations().await, json!([[bob, "declined", false]]));
+
+    lesson.host("POST", "/reopen", json!({})).await;
+    lesson.register(&bob).await;
+    assert_eq!(lesson.registrations().await, json!([[bob, "declined", false]]));
 }
 
 #[tokio::test]

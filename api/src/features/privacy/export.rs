@@ -23,6 +23,7 @@ use crate::features::audit::archives;
 use crate::features::audit::view::AuditEntryView;
 use crate::features::mail::view::EmailView;
 use crate::features::meetings::view::MeetingView;
+use crate::features::registrations::view::ExportedRegistration;
 use crate::http::personal_data::Subject;
 use crate::http::problem::Problem;
 use crate::http::response::{ApiResponse, Streamed};
@@ -74,6 +75,8 @@ struct Export {
     state: Arc<State>,
     /// The archived meeting that was loaded last, and a state that contains it.
     loaded: Option<(MeetingId, Arc<State>)>,
+    /// The registrations in archived meetings that are not approved. They belong to no participant record.
+    registrations: Vec<ExportedRegistration>,
     items: VecDeque<Item>,
     /// The JSON text after the lists.
     end: Option<String>,
@@ -100,6 +103,7 @@ pub(crate) async fn export(
         recipient,
         state,
         loaded: None,
+        registrations: Vec::new(),
         items,
         end: None,
         text,
@@ -179,11 +183,15 @@ impl Export {
 
     /// Adds the person's data in the loaded archive to `found`. Lists without entries are left out, because the archive
     /// is loaded again for each list.
-    fn search_archive(&self, meeting: MeetingId, identity: &mut PersonIdentity, found: &mut Found) {
+    fn search_archive(&mut self, meeting: MeetingId, identity: &mut PersonIdentity, found: &mut Found) {
         let state = self.state_for(meeting);
         let records: Vec<Participant> =
             state.participants_of(identity).filter(|one| one.meeting == meeting).cloned().collect();
         *identity = state.with_entered_addresses(identity.clone(), &records);
+        if self.state.archive(meeting).is_some() {
+            let requests = state.registration_requests_of(identity).filter(|(id, _)| *id == meeting);
+            self.registrations.extend(requests.map(ExportedRegistration::of_request));
+        }
         found.extend(
             records.iter().map(|one| one.id).chain([UNJOINED]).flat_map(|id| self.lists_with_entries(meeting, id)),
         );
@@ -225,7 +233,7 @@ impl Export {
         }
         items.extend(all.into_iter().flat_map(|(name, list)| std::iter::once(Item::List(name)).chain(list)));
 
-        let own = json!(UserRecords::new(&self.app, state, identity));
+        let own = json!(UserRecords::new(&self.app, state, identity, std::mem::take(&mut self.registrations)));
         self.text = format!(r#"{{"data":{own}"#).into_bytes();
         // Reopen the object, because the lists follow its fields.
         self.text.pop();

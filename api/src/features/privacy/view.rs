@@ -103,7 +103,13 @@ pub(super) struct UserRecords {
 }
 
 impl UserRecords {
-    pub(super) fn new(app: &App, state: &State, identity: &PersonIdentity) -> Self {
+    /// `archived` are the person's registrations in archived meetings that are not approved.
+    pub(super) fn new(
+        app: &App,
+        state: &State,
+        identity: &PersonIdentity,
+        archived: Vec<ExportedRegistration>,
+    ) -> Self {
         let data = |id| UserData::new(app, state, identity.tenant(), id);
         let owns_something = |id| {
             state.meetings_created_by(identity.tenant(), id).next().is_some()
@@ -111,7 +117,7 @@ impl UserRecords {
         };
         let is_unknown = !state.has_data_of(identity) && !identity.ids().any(owns_something);
         let registration_requests =
-            state.registration_requests_of(identity).map(ExportedRegistration::of_request).collect();
+            state.registration_requests_of(identity).map(ExportedRegistration::of_request).chain(archived).collect();
         Self {
             registration_requests,
             current: data(identity.user()),

@@ -146,7 +146,7 @@ impl State {
         [find(user.as_str(), USER..ADDRESS), by_address.unwrap_or_default()]
     }
 
-    /// The entries for the participants of a resident meeting.
+    /// The entries for the participants of a resident meeting, and for the registrations that are not approved.
     pub(super) fn people_of(&self, meeting: &Meeting) -> Vec<u64> {
         let mut entries = BTreeSet::new();
         let mut add = |name: &str, relation: u64| entries.insert(entry(meeting, name) | relation);
@@ -174,6 +174,9 @@ impl State {
             if is_client_without_owner(one) {
                 add(&one.name, TRACE);
             }
+        }
+        for request in self.registration_requests(meeting.id) {
+            add(&request.address.to_lowercase(), TRACE);
         }
         entries.into_iter().collect()
     }

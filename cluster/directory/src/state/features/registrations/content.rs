@@ -23,9 +23,8 @@ pub(crate) const CONTENT: Declaration = Declaration {
     }),
     limit: Limit::OnWrite,
     hold: Hold::Exempt,
-    // An archive lists only the people with a record or an invitation, so no erasure would find these rows in one.
     archiving: Archiving {
-        has_work: |state, meeting, _| state.registration_requests(meeting).next().is_some(),
+        has_work: |state, meeting, _| !are_archived(state) && state.registration_requests(meeting).next().is_some(),
         ..Archiving::WITHOUT_SEGMENTS
     },
     erasure: Erasure {
@@ -42,11 +41,16 @@ pub(crate) const CONTENT: Declaration = Declaration {
 
 pub(crate) const HOOKS: Hooks = Hooks { ended: delete_unused, ..Hooks::NONE };
 
-/// Deletes the addresses whose confirmation has expired, and all that were not approved once the meeting is over or dormant.
+/// Before cluster version 7, an archive does not list these addresses, so no erasure would find them in one.
+fn are_archived(state: &State) -> bool {
+    state.cluster_version() >= 7
+}
+
+/// Deletes the addresses whose confirmation has expired, and all unconfirmed ones once the meeting is over or dormant.
 fn delete_unused(state: &mut State, id: MeetingId) {
     let is_over =
         state.meeting(id).is_some_and(|meeting| meeting.status == MeetingStatus::Ended || meeting.is_dormant());
-    if is_over {
+    if is_over && !are_archived(state) {
         state.registration_requests.remove_meeting(id);
     }
     let confirmations = state.mails_about(id).filter(|mail| matches!(mail.kind, MailKind::Confirmation { .. }));
@@ -55,7 +59,7 @@ fn delete_unused(state: &mut State, id: MeetingId) {
 }
 
 impl State {
-    /// A person's registrations that are not approved. Only exports and erasures ask, so this needs no index.
+    /// A person's registrations that are not approved, in resident meetings. Only exports and erasures ask, so this needs no index.
     pub fn registration_requests_of<'s>(
         &'s self,
         person: &'s PersonIdentity,
