@@ -5,8 +5,10 @@
 
 mod cache;
 mod packing;
+mod splitting;
 mod subject;
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -23,7 +25,7 @@ use tokio::time::timeout;
 
 use self::cache::Cache;
 use self::subject::{Found, Subject};
-use crate::ports::storage::{Storage, StorageError};
+use crate::ports::storage::{Storage, StorageError, is_permanent};
 
 /// How often to try again if a meeting is archived anew while it is being read or restored.
 const ATTEMPTS: usize = 4;
@@ -66,6 +68,14 @@ pub enum SealError {
     Directory(#[from] ProposeError),
 }
 
+impl SealError {
+    /// Whether the storage is at fault, so that other meetings can't be archived either.
+    #[must_use]
+    pub fn is_outage(&self) -> bool {
+        matches!(self, Self::Storage(error) if !is_permanent(&error.to_string()))
+    }
+}
+
 /// The directory, with the archives in the object storage.
 pub struct Archives {
     directory: Arc<dyn Directory>,
@@ -103,7 +113,7 @@ impl Archives {
         let state = self.directory.read_local();
         let Some(record) = state.meeting(meeting) else { return packed };
         for kind in state.kinds_to_seal(record, now) {
-            self.seal_segment(meeting, kind).await?;
+            self.seal_segments(meeting, kind, now).await?;
         }
         packed?;
         if state.can_archive(record, now) { self.seal(meeting).await } else { Ok(()) }
@@ -117,17 +127,30 @@ impl Archives {
         Ok(())
     }
 
-    async fn seal_segment(&self, meeting: MeetingId, kind: SegmentKind) -> Result<(), SealError> {
+    /// Seals the past content of a kind, in as many segments as it fills.
+    async fn seal_segments(&self, meeting: MeetingId, kind: SegmentKind, now: Timestamp) -> Result<(), SealError> {
         let state = self.directory.read_local();
         if state.check_restore(meeting, Need::All(kind)).is_ok() {
             // If this fails, the new content gets a segment of its own.
             drop(self.restore(&state.segments_to_merge(meeting, kind)).await);
         }
-        let state = self.directory.read_local();
-        let Ok(Some(bytes)) = spawn_blocking(move || state.segment_bytes(meeting, kind)).await else { return Ok(()) };
-        let seal = ArchiveCommand::SealSegment { meeting, kind, object: self.write(bytes).await? };
-        self.directory.propose(Some(meeting), Command::Archive(seal)).await?;
-        Ok(())
+        drop(state);
+        loop {
+            let state = self.directory.read_local();
+            let Ok(Some(bytes)) = spawn_blocking(move || state.segment_bytes(meeting, kind)).await else {
+                return Ok(());
+            };
+            let object = self.write(bytes).await?;
+            let id = object.id;
+            self.directory
+                .propose(Some(meeting), Command::Archive(ArchiveCommand::SealSegment { meeting, kind, object }))
+                .await?;
+            let state = self.directory.read_local();
+            let is_sealed = state.archives_with(meeting, &[kind]).iter().any(|one| one.object.id == id);
+            if !is_sealed || !state.meeting(meeting).is_some_and(|one| state.kinds_to_seal(one, now).contains(&kind)) {
+                return Ok(());
+            }
+        }
     }
 
     async fn write(&self, bytes: Vec<u8>) -> Result<Arc<StoredObject>, StorageError> {
@@ -146,10 +169,39 @@ impl Archives {
         Ok(())
     }
 
+    /// Takes the next step with an archive that misses an erasure or other deferred work. An oversized one is split, and a
+    /// segment is restored only if it names the person. The caller then [archives](Self::archive) the meeting again.
+    ///
+    /// # Errors
+    /// When the archive can't be read, a piece of it can't be stored, or there is no quorum.
+    pub async fn catch_up(&self, archive: &ArchiveObject) -> Result<(), SealError> {
+        let (is_oversized, lacks_people) = {
+            let state = self.directory.read_local();
+            (state.is_oversized(archive), state.lacks_people(archive))
+        };
+        if is_oversized && self.split(archive).await? {
+            return Ok(());
+        }
+        if lacks_people {
+            let command = ArchiveCommand::list_people(archive, &self.load_one(archive).await?);
+            if let Some(command) = command {
+                self.directory.propose(Some(archive.meeting), Command::Archive(command)).await?;
+            }
+        }
+        if self.directory.read_local().is_outdated(archive) {
+            self.restore_one(archive, None).await?;
+        }
+        Ok(())
+    }
+
     /// Restores what a client's request needs, unless memory is too low for that.
     pub(crate) async fn restore_for(&self, meeting: MeetingId, need: Need) -> Result<(), ProposeError> {
         let archives = self.directory.read_local().archives_for(meeting, need);
-        for (place, archive) in archives.iter().enumerate() {
+        for (place, archive) in archives.iter().rev().enumerate() {
+            // The need of one entry ends with the segment that has it, and most changes are to recent entries.
+            if place > 0 && self.directory.read_local().archives_for(meeting, need).is_empty() {
+                break;
+            }
             // This future is large and rarely needed. Without the box, every write would copy it.
             Box::pin(self.restore_one(archive, (place == 0).then_some(need))).await?;
         }
@@ -171,12 +223,16 @@ impl Archives {
         let Ok(Some(bytes)) = timeout(deadline(size), self.fetch(archive)).await else {
             return self.newer_state(meeting, std::slice::from_ref(archive)).await.map(drop);
         };
-        let chunks: Vec<ArchiveCommand> = ArchiveCommand::restore(archive, &bytes).collect();
-        drop(bytes);
-        let propose = |chunk| self.directory.propose(Some(meeting), Command::Archive(chunk)).map(|done| done.map(drop));
-        stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await?;
+        self.propose_chunks(archive, bytes).await?;
         metrics::counter!("plenary_history_restores_total").increment(1);
         Ok(())
+    }
+
+    async fn propose_chunks(&self, archive: &ArchiveObject, bytes: Vec<u8>) -> Result<(), ProposeError> {
+        let (meeting, chunks): (_, Vec<_>) = (archive.meeting, ArchiveCommand::restore(archive, &bytes).collect());
+        drop(bytes);
+        let propose = |chunk| self.directory.propose(Some(meeting), Command::Archive(chunk)).map(|done| done.map(drop));
+        stream::iter(chunks).map(Ok).try_for_each_concurrent(CHUNKS_IN_FLIGHT, propose).await
     }
 
     /// Runs work about one meeting. All states that it reads from this directory contain that meeting and the needed
@@ -223,7 +279,13 @@ impl Archives {
             let outdated: Vec<ArchiveObject> = archives.iter().filter(|one| state.is_outdated(one)).cloned().collect();
             let size = archives.iter().map(|one| one.object.size).sum();
             let load = self.cache.get_or_load(&archives, size, Box::pin(self.load(&archives)));
-            state = if !outdated.is_empty() {
+            state = if state.are_left_to_leader(&outdated) {
+                // It is not known yet which pieces of a whole archive will be needed.
+                if state.archive(meeting).is_some() {
+                    break;
+                }
+                Box::pin(self.until_caught_up(meeting, kinds)).await?
+            } else if !outdated.is_empty() {
                 for archive in &outdated {
                     self.restore_one(archive, Some(Need::Everything)).await?;
                 }
@@ -237,6 +299,24 @@ impl Archives {
         Err(UNREADABLE)
     }
 
+    /// Waits until the leader has brought an erasure to most segments of these kinds.
+    async fn until_caught_up(&self, meeting: MeetingId, kinds: &[SegmentKind]) -> Result<Arc<State>, ProposeError> {
+        let mut revisions = self.directory.revisions();
+        let wait = async {
+            loop {
+                let state = self.directory.read_local();
+                let mut outdated = state.archives_with(meeting, kinds);
+                outdated.retain(|one| state.is_outdated(one));
+                if !state.are_left_to_leader(&outdated) {
+                    return Some(state);
+                }
+                drop(state);
+                revisions.changed().await.ok()?;
+            }
+        };
+        timeout(DEADLINE, wait).await.ok().flatten().ok_or(UNREADABLE)
+    }
+
     /// The newest state, if one of these archives has gone or moved there. The object of an archive is deleted as soon as
     /// another node restores it, which this node may not have seen yet.
     async fn newer_state(&self, meeting: MeetingId, unreadable: &[ArchiveObject]) -> Result<Arc<State>, ProposeError> {
@@ -248,6 +328,12 @@ impl Archives {
         metrics::counter!("plenary_history_read_failures_total").increment(1);
         tracing::warn!(%meeting, "no copy of the archive of a meeting can be read");
         Err(UNREADABLE)
+    }
+
+    /// Loads an archive without the cache.
+    async fn load_one(&self, archive: &ArchiveObject) -> Result<Content, ProposeError> {
+        let load = self.load(std::slice::from_ref(archive));
+        timeout(deadline(archive.object.size), load).await.ok().flatten().ok_or(UNREADABLE)
     }
 
     async fn load(&self, archives: &[ArchiveObject]) -> Option<Content> {
@@ -267,13 +353,25 @@ impl Archives {
         all
     }
 
-    async fn fetch(&self, ArchiveObject { meeting, object, .. }: &ArchiveObject) -> Option<Vec<u8>> {
-        let read = async {
-            let content = self.storage.read(object.clone(), 0..object.size).await?;
-            content.map_ok(Vec::from).try_concat().await.map_err(StorageError::Interrupted)
-        };
-        let object = object.id;
-        read.await.inspect_err(|error| tracing::debug!(%meeting, %object, %error, "could not read an archive")).ok()
+    async fn fetch(&self, archive: &ArchiveObject) -> Option<Vec<u8>> {
+        let (meeting, object, mut bytes) = (archive.meeting, archive.object.id, Vec::new());
+        let read = self.append_range(archive, 0..archive.object.size, &mut bytes).await;
+        read.inspect_err(|error| tracing::debug!(%meeting, %object, %error, "could not read an archive")).ok()?;
+        Some(bytes)
+    }
+
+    /// Adds a part of an archive's object to `bytes`.
+    async fn append_range(
+        &self,
+        archive: &ArchiveObject,
+        range: Range<u64>,
+        bytes: &mut Vec<u8>,
+    ) -> Result<(), StorageError> {
+        let mut content = self.storage.read(archive.object.clone(), range).await?;
+        while let Some(part) = content.try_next().await.map_err(StorageError::Interrupted)? {
+            bytes.extend_from_slice(&part);
+        }
+        Ok(())
     }
 
     /// Like [`Subject::view`], but loads the archives that belong to this state, so that a consistent read is as new as

@@ -207,6 +207,10 @@ impl plenary_api::ports::storage::Storage for ObjectStorage {
         .boxed()
     }
 
+    fn keep(&self, object: ObjectId) -> Box<dyn Send + '_> {
+        Box::new(self.keep_upload(object))
+    }
+
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>> {
         self.read_object(object, range).boxed()
     }

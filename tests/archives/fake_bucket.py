@@ -1,4 +1,4 @@
-"""A bucket on loopback that can fall silent. It has only the S3 requests that small objects need."""
+"""A bucket on loopback that can fall silent, or refuse writes. It has only the S3 requests that small objects need."""
 
 import contextlib
 import re
@@ -15,6 +15,7 @@ class FakeBucket(ThreadingHTTPServer):
         # While this is cleared, connections are accepted and get no response.
         self.responds = threading.Event()
         self.responds.set()
+        self.refuses_writes = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def server_close(self) -> None:
@@ -35,8 +36,12 @@ class Handler(BaseHTTPRequestHandler):
     server: FakeBucket
 
     def do_PUT(self) -> None:
-        self.server.objects[self.path] = self.rfile.read(int(self.headers["content-length"]))
-        self.respond(200, b"", {})
+        content = self.rfile.read(int(self.headers["content-length"]))
+        if self.server.refuses_writes:
+            self.respond(403, b"", {})
+        else:
+            self.server.objects[self.path] = content
+            self.respond(200, b"", {})
 
     def do_GET(self) -> None:
         content = self.server.objects.get(self.path)

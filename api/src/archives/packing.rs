@@ -2,14 +2,14 @@
 //!
 //! The copy comes first, and reads the records from the archives. So nothing returns to memory while the storage is full.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, OnceLock};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{FileContent, FileId, MeetingId, StoredObject, Timestamp};
-use plenary_directory::state::{ArchiveCommand, Command, Need, PackPlan, SegmentKind};
+use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Need, PackPlan, SegmentKind};
 
 use super::{Archives, SealError};
 use crate::ports::storage::{Content, LOST, Storage, StorageError, is_permanent};
@@ -34,15 +34,24 @@ impl Archives {
         result
     }
 
+    /// Reads one segment after the other, and restores only those that have records of the pack's files.
     async fn replace_pack(&self, meeting: MeetingId, pack: FileId) -> Result<(), SealError> {
-        let state = self.with_meeting(self.directory.read_local(), meeting, Need::PACKED).await?;
-        let plan = state.remains_of_pack(meeting, pack);
+        let state = self.directory.read_local();
+        let resident = state.remains_of_pack(meeting, pack);
+        let (mut plan, mut holders): (BTreeMap<_, _>, _) = (resident.iter().cloned().collect(), Vec::new());
+        for segment in state.archives_for(meeting, Need::PACKED) {
+            let remains = state.with_segments(&self.load_one(&segment).await?).remains_of_pack(meeting, pack);
+            if remains.len() > resident.len() {
+                plan.extend(remains);
+                holders.push(segment);
+            }
+        }
         drop(state);
         if plan.is_empty() {
             // Its other files were in a segment that was given up. The directory notices that once the rest is resident.
             return self.restore_all(meeting, Need::PACKED).await;
         }
-        self.pack(meeting, plan, Need::PACKED, LostFile::default()).await
+        self.pack(meeting, plan.into_iter().collect(), &holders, LostFile::default()).await
     }
 
     /// Packs the files of a meeting that is about to be archived or was archived without packs, or those of the past
@@ -66,7 +75,8 @@ impl Archives {
                 return self.finish_packing(meeting).await;
             }
             let lost = LostFile::default();
-            if let Err(error) = self.pack(meeting, plan, Need::Nothing, Arc::clone(&lost)).await {
+            let whole = self.directory.read_local().archives_for(meeting, Need::Nothing);
+            if let Err(error) = self.pack(meeting, plan, &whole, Arc::clone(&lost)).await {
                 skipped.insert(*lost.get().ok_or(error)?);
             }
         }
@@ -91,11 +101,18 @@ impl Archives {
         Ok(self.restore(&archives).await?)
     }
 
-    /// Writes a pack, and moves the files into it. `need` has their records.
-    async fn pack(&self, meeting: MeetingId, plan: PackPlan, need: Need, lost: LostFile) -> Result<(), SealError> {
+    /// Writes a pack, and moves the files into it. The `archives` have those of their records that are not resident.
+    async fn pack(
+        &self,
+        meeting: MeetingId,
+        plan: PackPlan,
+        archives: &[ArchiveObject],
+        lost: LostFile,
+    ) -> Result<(), SealError> {
         let files = plan.iter().map(|(id, _)| *id).collect();
         let object = Arc::new(self.concatenate(plan, lost).await?);
-        self.restore_all(meeting, need).await?;
+        let _kept = self.storage.keep(object.id);
+        self.restore(archives).await?;
         let command = Command::Archive(ArchiveCommand::Pack { meeting, files, object });
         self.directory.propose(Some(meeting), command).await?;
         Ok(())

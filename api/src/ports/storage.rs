@@ -6,7 +6,7 @@ use std::ops::Range;
 use axum::body::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::stream::BoxStream;
-use plenary_directory::model::StoredObject;
+use plenary_directory::model::{ObjectId, StoredObject};
 
 /// The content of an object, as a stream, so that it is never fully in memory.
 pub type Content = BoxStream<'static, io::Result<Bytes>>;
@@ -43,6 +43,11 @@ pub trait Storage: Send + Sync + 'static {
     /// Stores content with enough replicas to survive the loss of a node. `size` is its length in bytes, if known. The
     /// object is deleted unless a command records it within half a minute. That command must be in `Command::new_objects`.
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>>;
+
+    /// Keeps an object that was just written and has no record yet, until the result is dropped.
+    fn keep(&self, _object: ObjectId) -> Box<dyn Send + '_> {
+        Box::new(())
+    }
 
     /// Reads a range of an object. Fails over to another replica if necessary.
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>>;

@@ -15,7 +15,7 @@ use axum::body::Bytes;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
-use plenary_directory::model::StoredObject;
+use plenary_directory::model::{ObjectId, StoredObject};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout};
 
@@ -105,6 +105,10 @@ impl PacedStorage {
 impl Storage for PacedStorage {
     fn write(&self, content: Content, size: Option<u64>) -> BoxFuture<'_, Result<StoredObject, StorageError>> {
         self.0.storage.write(content, size)
+    }
+
+    fn keep(&self, object: ObjectId) -> Box<dyn Send + '_> {
+        self.0.storage.keep(object)
     }
 
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>> {
@@ -250,7 +254,7 @@ fn unreadable(error: io::Error) -> StorageError {
 mod tests {
     use std::future::ready;
 
-    use plenary_directory::model::{ObjectId, ObjectPlace};
+    use plenary_directory::model::ObjectPlace;
     use uuid::Uuid;
 
     use super::*;

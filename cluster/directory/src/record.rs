@@ -8,7 +8,7 @@ use crate::format::{Decoder, Encoder, FormatError, Layout};
 use crate::model::versions::FORMAT;
 
 /// Version byte and checksum.
-const HEADER_LEN: usize = 5;
+pub(crate) const HEADER_LEN: usize = 5;
 
 /// Initial capacity in bytes, enough for most records.
 const INITIAL_CAPACITY: usize = 512;

@@ -56,6 +56,8 @@ use archives::segments::Segment;
 use archives::segments::erasure::SegmentErasure;
 pub use archives::segments::is_archive_file;
 pub use archives::segments::needs::Need;
+pub use archives::split::Piece;
+pub use archives::splitter::{Selection, SplitPlan, Splitter};
 pub use archives::{ARCHIVE_FILE, Archive, ArchiveCommand, ArchiveObject};
 pub use batch::{BATCH_MAX, Batch, BatchedCommand};
 pub use command::Command;

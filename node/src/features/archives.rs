@@ -3,6 +3,9 @@
 //! Each pass looks only at the state, so a new leader continues where the old one stopped. After an upgrade, the same
 //! passes migrate the existing meetings. What a pass leaves undone enters the queue of archives, so that only a backlog
 //! costs log entries.
+//!
+//! A restore takes memory on every node. So an erasure reaches one archive at a time, which is sealed again before the next,
+//! and nothing is restored while memory is low or the storage takes no archives.
 
 mod candidates;
 mod throttled;
@@ -12,12 +15,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use plenary_api::Archives;
 use plenary_api::features::jobs::Fault;
+use plenary_api::{Archives, SealError};
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::Directory;
 use plenary_directory::model::{MeetingId, Timestamp};
-use plenary_directory::state::{Job, Queue};
+use plenary_directory::state::{ArchiveObject, Job, MemoryPressure, Need, Queue};
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
@@ -54,6 +57,12 @@ const RESTORES_MAX: usize = 1_000;
 /// Meetings of more bytes are worked on one at a time, because that work can bring all of them into memory.
 const LARGE_BYTES: u64 = 1_000_000;
 
+/// Why a job waits, as administrators and `plenary doctor` see it.
+const MEMORY_LOW: &str = "paused while a node is low on memory";
+const NOT_STORED: &str = "paused until archives can be stored again";
+const SERIES_IN_USE: &str = "paused until the series can leave memory again";
+const NOT_RESTORED: &str = "an archive can't be restored";
+
 pub(crate) struct Archiver {
     archives: Arc<Archives>,
     clock: Clock,
@@ -66,8 +75,10 @@ pub(crate) struct Archiver {
     scanned: Option<u64>,
     next_scan: Instant,
     jobs: Jobs,
-    /// Held while a large meeting is worked on.
+    /// Held while a large meeting or an erasure is worked on.
     large: Mutex<()>,
+    /// The last meeting that could not be archived because of the storage, until that has succeeded.
+    stuck: parking_lot::Mutex<Option<MeetingId>>,
 }
 
 impl Archiver {
@@ -82,6 +93,7 @@ impl Archiver {
             scanned: None,
             next_scan: Instant::now(),
             large: Mutex::new(()),
+            stuck: parking_lot::Mutex::default(),
         }
     }
 
@@ -127,8 +139,12 @@ impl Archiver {
 
     /// Waits until a meeting may be worked on.
     async fn turn(&self, meeting: MeetingId) -> Option<MutexGuard<'_, ()>> {
-        let is_large = self.archives.read_local().meeting_usage(meeting).bytes > LARGE_BYTES;
-        if is_large { Some(self.large.lock().await) } else { None }
+        let is_alone = {
+            let state = self.archives.read_local();
+            state.meeting_usage(meeting).bytes > LARGE_BYTES
+                || state.archives_for(meeting, Need::Everything).iter().any(|one| state.is_outdated(one))
+        };
+        if is_alone { Some(self.large.lock().await) } else { None }
     }
 
     fn report(&self) {
@@ -144,7 +160,7 @@ impl Archiver {
     /// Restores meetings, which carries out their deferred erasures and lets their files and recordings expire. Returns
     /// the jobs that are left.
     async fn restore_due(&self) -> BTreeSet<Job> {
-        let (state, now, started) = (self.archives.read_local(), self.now(), Instant::now());
+        let (state, now) = (self.archives.read_local(), self.now());
         let (mut left, mut due) = (BTreeSet::new(), Vec::new());
         for job in state.archives_to_restore(now).map(restoring) {
             if left.insert(job) && self.jobs.is_due(&state, job) {
@@ -154,18 +170,107 @@ impl Archiver {
                 break;
             }
         }
+        // Archives that can't be read must not use up every pass.
+        due.sort_unstable_by_key(|job| (state.job(*job).map_or(0, |record| record.failures), *job));
         drop(state);
-        due.sort_unstable();
+        if !due.is_empty() {
+            self.retry_stuck(now).await;
+        }
+        let started = Instant::now();
         let restore = |job: Job| async move {
             let _turn = self.turn(job.meeting).await;
-            (job, restore(&self.archives, job.meeting, now).await)
+            match self.restore(job.meeting, now, started).await {
+                Ok(is_complete) => is_complete.then_some((job, Ok(()))),
+                Err(cause) => Some((job, Err(cause))),
+            }
         };
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
-        let tried: Vec<Attempt> = stream::iter(due).map(restore).buffer_unordered(CONCURRENCY).collect().await;
-        for job in self.settle(tried).await {
+        let tried: Vec<Option<Attempt>> = stream::iter(due).map(restore).buffer_unordered(CONCURRENCY).collect().await;
+        for job in self.settle(tried.into_iter().flatten().collect()).await {
             left.remove(&job);
         }
         left
+    }
+
+    /// Finds out whether the storage takes archives again.
+    async fn retry_stuck(&self, now: Timestamp) {
+        let stuck = *self.stuck.lock();
+        if let Some(meeting) = stuck {
+            drop(self.seal(meeting, now).await);
+        }
+    }
+
+    /// Checks that archived content may return to memory.
+    fn check_not_paused(&self) -> Result<(), String> {
+        if self.archives.read_local().memory_pressure() != MemoryPressure::Normal {
+            return Err(MEMORY_LOW.to_owned());
+        }
+        self.stuck.lock().map_or(Ok(()), |_| Err(NOT_STORED.to_owned()))
+    }
+
+    /// Restores what is due of a meeting, one archive after the other. Returns whether the pass has had time for all.
+    async fn restore(&self, meeting: MeetingId, now: Timestamp, started: Instant) -> Result<bool, String> {
+        let (due, mut result) = (self.archives.read_local().archives_due(meeting, now), Ok(true));
+        for archive in due {
+            if started.elapsed() >= PASS_MAX {
+                return result.map(|_| false);
+            }
+            self.check_not_paused()?;
+            // A lost segment must not keep an erasure from the others.
+            if let Err(cause) = self.restore_one(&archive, now).await {
+                result = Err(cause);
+            }
+        }
+        result
+    }
+
+    async fn restore_one(&self, archive: &ArchiveObject, now: Timestamp) -> Result<(), String> {
+        let state = self.archives.read_local();
+        let (is_outdated, is_whole) = (state.is_outdated(archive), state.archive(archive.meeting).is_some());
+        // Sealing an earlier segment may have merged it with this one.
+        if !state.has_archive(archive.meeting, archive.sealed) {
+            return Ok(());
+        }
+        if is_outdated && state.would_pile_up(archive) {
+            return Err(SERIES_IN_USE.to_owned());
+        }
+        drop(state);
+        if is_outdated {
+            let cause = |error: SealError| if error.is_outage() { error.to_string() } else { NOT_RESTORED.to_owned() };
+            self.archives.catch_up(archive).await.map_err(cause)?;
+        } else {
+            self.archives.restore(std::slice::from_ref(archive)).await.map_err(|_| NOT_RESTORED)?;
+        }
+        // One erasure or migration can restore years of meetings, so those are sealed without the usual delay.
+        if is_outdated || is_whole {
+            // If this fails, the next scan finds the meeting.
+            drop(self.seal(archive.meeting, now).await);
+        }
+        Ok(())
+    }
+
+    /// Like [`Self::seal`]. A series that is over waits during a pause, because its segments have to be restored first.
+    async fn seal_unless_paused(&self, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
+        let state = self.archives.read_local();
+        let restores = state.meeting(meeting).is_some_and(|one| state.has_leftover_segments(one));
+        drop(state);
+        if restores && *self.stuck.lock() != Some(meeting) {
+            self.check_not_paused()?;
+        }
+        self.seal(meeting, now).await
+    }
+
+    /// Archives what can be archived of a meeting.
+    async fn seal(&self, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
+        let result = self.archives.archive(meeting, now).await;
+        if result.as_ref().is_err_and(SealError::is_outage) {
+            *self.stuck.lock() = Some(meeting);
+        } else {
+            self.stuck.lock().take_if(|stuck| *stuck == meeting);
+        }
+        let Err(error) = result else { return Ok(()) };
+        metrics::counter!("plenary_history_write_failures_total").increment(1);
+        Err(error.to_string())
     }
 
     /// Postpones the jobs that have failed, and returns the others.
@@ -209,11 +314,15 @@ impl Archiver {
         let mut due = self.overdue(started);
         due.retain(|job| self.jobs.is_due(&state, *job));
         drop(state);
+        // A meeting that has started again or is deleted is in no queue.
+        if self.stuck.lock().is_some_and(|stuck| !self.due.contains_key(&stuck)) && !due.is_empty() {
+            self.retry_stuck(now).await;
+        }
         let due = due.into_iter().take_while(|_| started.elapsed() < PASS_MAX);
         let this = &*self;
         let tried = stream::iter(due).map(|job: Job| async move {
             let _turn = this.turn(job.meeting).await;
-            (job, seal(&this.archives, job.meeting, now).await)
+            (job, this.seal_unless_paused(job.meeting, now).await)
         });
         let tried: Vec<Attempt> = tried.buffer_unordered(CONCURRENCY).collect().await;
         for job in self.settle(tried).await {
@@ -232,32 +341,4 @@ const fn sealing(meeting: MeetingId) -> Job {
 
 const fn restoring(meeting: MeetingId) -> Job {
     Job { queue: Queue::Archives, meeting, item: 1 }
-}
-
-/// Restores what is due of a meeting.
-async fn restore(archives: &Archives, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
-    let state = archives.read_local();
-    let due = state.archives_due(meeting, now);
-    // One erasure or migration can restore years of meetings, so those are sealed without the usual delay.
-    let is_bulk = state.archive(meeting).is_some() || due.iter().any(|one| state.is_outdated(one));
-    drop(state);
-    let (mut is_complete, started) = (true, Instant::now());
-    // A lost segment must not keep an erasure from the others, and a silent bucket must not be awaited for each.
-    for archive in due {
-        if is_complete || started.elapsed() < PASS_MAX {
-            is_complete &= archives.restore(&[archive]).await.is_ok();
-        }
-    }
-    if is_bulk {
-        // If this fails, the next scan finds the meeting.
-        drop(seal(archives, meeting, now).await);
-    }
-    if is_complete { Ok(()) } else { Err("an archive can't be restored".to_owned()) }
-}
-
-/// Archives what can be archived of a meeting.
-async fn seal(archives: &Archives, meeting: MeetingId, now: Timestamp) -> Result<(), String> {
-    let Err(error) = archives.archive(meeting, now).await else { return Ok(()) };
-    metrics::counter!("plenary_history_write_failures_total").increment(1);
-    Err(error.to_string())
 }

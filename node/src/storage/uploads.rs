@@ -27,9 +27,13 @@ impl Drop for RunningUpload<'_> {
 }
 
 impl ObjectStorage {
-    pub(super) async fn begin_upload(&self, object: ObjectId) -> Result<RunningUpload<'_>, StorageError> {
+    pub(super) fn keep_upload(&self, object: ObjectId) -> RunningUpload<'_> {
         self.writes.lock().insert(object);
-        let running = RunningUpload(&self.writes, object);
+        RunningUpload(&self.writes, object)
+    }
+
+    pub(super) async fn begin_upload(&self, object: ObjectId) -> Result<RunningUpload<'_>, StorageError> {
+        let running = self.keep_upload(object);
         if self.directory.read_local().queues_deletions() {
             let begin = ObjectCommand::BeginUpload { object, node: self.node, is_in_bucket: self.bucket.is_some() };
             self.directory.propose(None, Command::Object(begin)).await.map_err(|error| match error {

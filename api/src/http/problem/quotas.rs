@@ -41,3 +41,14 @@ pub(super) fn too_many_guests(limit: u32) -> Problem {
     );
     Problem::new(Code::QuotaReached, message).in_signalling(ErrorCode::QuotaReached)
 }
+
+pub(super) fn list_full() -> Problem {
+    let message = "this meeting's list of messages, questions or captions is full: continue in a new meeting";
+    Problem::new(Code::QuotaReached, message).in_signalling(ErrorCode::QuotaReached)
+}
+
+pub(super) fn share_of_list_used() -> Problem {
+    let message = "this meeting's list of messages, questions or captions is nearly full, and the rest is kept for those \
+                   who have written less than you: delete some of yours, or continue in a new meeting";
+    Problem::new(Code::QuotaReached, message).in_signalling(ErrorCode::QuotaReached)
+}

@@ -143,6 +143,8 @@ impl From<Rejection> for Problem {
             Rejection::QuotaReached { quota, limit } => quotas::quota_reached(quota, limit),
             Rejection::MemoryLow { level } => quotas::memory_low(level),
             Rejection::TooManyGuests { limit } => quotas::too_many_guests(limit),
+            Rejection::ListFull => quotas::list_full(),
+            Rejection::ShareOfListUsed => quotas::share_of_list_used(),
             Rejection::MeetingEncrypted => Self::new(
                 Code::E2eeRequired,
                 "the server can't record an end-to-end encrypted meeting, recognise its speech or hide its attendees: \

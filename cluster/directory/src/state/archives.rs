@@ -9,7 +9,7 @@
 //! [`Rejection::Archived`] until it is restored. Readers don't restore it: they combine the archive's content with the
 //! state ([`State::with_content`]).
 //!
-//! A series stays resident, and archives only its content ([`segments`]).
+//! A series stays resident, and archives only its content ([`segments`]). A large one does so even when it is over.
 
 mod command;
 pub(crate) mod content;
@@ -19,6 +19,8 @@ pub(crate) mod packs;
 pub(crate) mod participation;
 pub(crate) mod people;
 pub(crate) mod segments;
+pub(crate) mod split;
+pub(crate) mod splitter;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -187,6 +189,7 @@ impl State {
             && (meeting.is_dormant() || !is_live(meeting) && (has_ended || is_abandoned()))
             && self.live_captions(id).is_none()
             && self.segments(id).next().is_none()
+            && !self.outgrows_archive(id)
             && self.is_unattended(id)
             && !declarations().any(|kind| (kind.archiving.has_work)(self, id, now))
     }
@@ -197,6 +200,7 @@ impl State {
         let interrupted = self.restored_chunks.keys().map(|(meeting, _)| *meeting);
         let due = declarations().flat_map(move |kind| (kind.archiving.due)(self, now));
         let series = self.segment_chunks.keys().chain(self.segment_erasures.keys()).map(|((series, _), _)| *series);
+        let series: BTreeSet<MeetingId> = series.collect();
         let can_migrate = self.cluster_version() >= 4 && self.memory_pressure() != MemoryPressure::Critical;
         let old = self.series_to_migrate().take_while(move |_| can_migrate);
         let all = interrupted.chain(self.archives_with_deferred_work()).chain(series).chain(due);
@@ -213,10 +217,11 @@ impl State {
     }
 
     /// Whether a meeting has segments although it is no longer a series that can start again. They are restored, so
-    /// that it moves into one archive like any ended meeting.
+    /// that it moves into one archive like any ended meeting. Large ones stay.
     #[must_use]
     pub fn has_leftover_segments(&self, meeting: &Meeting) -> bool {
-        !self.uses_segments(meeting) && self.segments(meeting.id).next().is_some()
+        let id = meeting.id;
+        !self.uses_segments(meeting) && self.segments(id).next().is_some() && !self.has_large_segments(id)
     }
 
     /// The archived meetings that were over before `time`, with the time since when, in no particular order.

@@ -5,6 +5,7 @@
 
 pub(crate) mod archiving;
 pub(crate) mod audience;
+mod capacity;
 pub(crate) mod expiry;
 pub(crate) mod holds;
 pub(crate) mod kinds;
@@ -54,7 +55,7 @@ pub(crate) struct Declaration {
 pub(crate) enum Limit {
     /// Its commands refuse or cut what is beyond the limit.
     OnWrite,
-    /// New entries displace old ones.
+    /// Its commands refuse what is beyond its [capacity]. Before cluster version 7, new entries displace old ones.
     Evicts {
         /// The entries that [fair eviction](super::eviction) chooses from.
         entries: fn(&State, &Index, MeetingId) -> Vec<Evictable>,

@@ -130,6 +130,16 @@ impl<L: SortKey + Clone + Debug + Send + Sync + 'static> EvictionIndex<L> {
         self.totals.get(list).copied().unwrap_or_default()
     }
 
+    /// The size of the entries of a writer's group.
+    pub(crate) fn share(&self, list: &L, Writer { id, group }: Writer) -> Size {
+        let share = if group == Group::Single {
+            self.writers.get(&(list.clone(), id)).map(|(_, share, _)| *share)
+        } else {
+            self.groups.get(&(list.clone(), group)).map(|(share, _)| *share)
+        };
+        share.unwrap_or_default()
+    }
+
     /// The total size of each list that has entries.
     pub(crate) fn totals(&self) -> impl Iterator<Item = (&L, &Size)> {
         self.totals.iter()

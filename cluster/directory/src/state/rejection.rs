@@ -136,6 +136,12 @@ pub enum Rejection {
     /// Too many guests from one network address have joined and left in this occurrence.
     #[error("{limit} guests from this address have left the meeting")]
     TooManyGuests { limit: u32 },
+    /// The messages, questions or captions of a meeting have reached the limit for everyone.
+    #[error("the meeting's list of messages, questions or captions is full")]
+    ListFull,
+    /// Such a list is full, and this writer has a large share of it.
+    #[error("the meeting's list of messages, questions or captions is full, and this writer has used their share")]
+    ShareOfListUsed,
     /// The recording or speech recognition is no longer assigned to this node.
     #[error("task is no longer assigned to this node")]
     AssignmentNotCurrent,
@@ -207,6 +213,8 @@ enum_layout!(Rejection {
     145 since 3: QuotaReached { quota, limit },
     146 since 3: MemoryLow { level },
     147 since 3: TooManyGuests { limit },
+    722 since 7: ListFull,
+    723 since 7: ShareOfListUsed,
     230 since 3: MeetingEncrypted,
     231 since 3: TooManyToEncrypt,
     440 since 5: TurnedOffByHost,

@@ -1,5 +1,6 @@
 //! Tests of the replicated state.
 
+mod capacity;
 mod deduplication;
 mod eviction;
 pub(crate) mod random;

@@ -39,7 +39,8 @@ impl Candidates {
             let Some(meeting) = state.meeting(*id) else { return false };
             let has_work = has_work(state, meeting, now);
             found.extend(has_work.then_some(*id));
-            has_work || meeting.status == MeetingStatus::Ended || meeting.is_dormant()
+            has_work
+                || (meeting.status == MeetingStatus::Ended || meeting.is_dormant()) && !state.uses_segments(meeting)
         });
         found.extend(state.meetings_to_pack().take(PACKED_AT_ONCE));
         found

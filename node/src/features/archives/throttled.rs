@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use futures_util::{StreamExt, TryStreamExt};
 use plenary_api::ports::storage::{Content, Storage, StorageError};
-use plenary_directory::model::StoredObject;
+use plenary_directory::model::{ObjectId, StoredObject};
 
 use crate::storage::Throttle;
 
@@ -33,6 +33,10 @@ impl Storage for ThrottledStorage {
             }
         });
         self.storage.write(paced.boxed(), size)
+    }
+
+    fn keep(&self, object: ObjectId) -> Box<dyn Send + '_> {
+        self.storage.keep(object)
     }
 
     fn read(&self, object: StoredObject, range: Range<u64>) -> BoxFuture<'_, Result<Content, StorageError>> {

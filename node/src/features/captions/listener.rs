@@ -118,7 +118,9 @@ impl Captioner {
         let state = self.directory.read_local();
         let main = state.meeting(task.meeting).map(|meeting| meeting.room);
         let room = Some(task.room).filter(|room| Some(*room) != main);
-        let may_store = state.may_record(task.meeting, job.speaker.0) && state.check_new_content(task.meeting).is_ok();
+        let may_store = state.may_record(task.meeting, job.speaker.0)
+            && state.check_new_content(task.meeting).is_ok()
+            && state.check_room_for_captions(task.meeting, Some(job.speaker.0)).is_ok();
         if job.is_complete {
             metrics::counter!("plenary_captions_total").increment(lines.len() as u64);
         }

@@ -140,6 +140,8 @@ impl Command {
                 | ArchiveCommand::Restore { .. }
                 | ArchiveCommand::SealSegment { .. }
                 | ArchiveCommand::Pack { .. }
+                | ArchiveCommand::ListPeople { .. }
+                | ArchiveCommand::Split { .. }
                 | ArchiveCommand::GiveUp { .. },
             ) => keeps_access(NONE),
             Self::Breakout(command) => match command {

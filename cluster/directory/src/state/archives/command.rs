@@ -6,9 +6,10 @@ use sha2::{Digest, Sha256};
 
 use super::content::Content;
 use super::people::INLINE_PEOPLE;
+use super::split::Piece;
 use super::{ARCHIVE_FILE, Archive, ArchiveObject};
 use crate::format::enum_layout;
-use crate::model::{Author, FileId, Meeting, MeetingId, Room, StoredObject};
+use crate::model::{Author, FileId, Meeting, MeetingId, ObjectId, Room, StoredObject};
 use crate::record::encode;
 use crate::state::content::{SegmentKind, declarations};
 use crate::state::{Applied, Command, FeatureCommand, Properties, RecordingRejection, Rejection, State};
@@ -41,6 +42,19 @@ pub enum ArchiveCommand {
     /// Moves files into a [pack](super::packs), which has their contents in this order. If one of them is deleted or not
     /// resident, the command succeeds without moving any, and the nodes delete the object.
     Pack { meeting: MeetingId, files: Vec<FileId>, object: Arc<StoredObject> },
+    /// Stores [whom a segment names](super::segments::people), if it still has the object `source`.
+    ListPeople { meeting: MeetingId, sealed: u64, source: ObjectId, people: Arc<[u32]> },
+    /// [Replaces](super::split) an archive or a segment with its pieces. If it has another object by now, the command
+    /// succeeds without doing so, and the nodes delete the pieces.
+    Split {
+        meeting: MeetingId,
+        sealed: u64,
+        /// The object that was split.
+        source: ObjectId,
+        pieces: Vec<Piece>,
+        /// The SHA-256 of the rest of a whole archive, whose chunks have arrived with `Restore`.
+        rest: [u8; 32],
+    },
 }
 
 enum_layout!(ArchiveCommand {
@@ -49,6 +63,8 @@ enum_layout!(ArchiveCommand {
     2 since 4: SealSegment { meeting, kind, object },
     3 since 4: GiveUp { meeting, file },
     4 since 6: Pack { meeting, files, object },
+    5 since 7: ListPeople { meeting, sealed, source, people },
+    6 since 7: Split { meeting, sealed, source, pieces, rest },
 });
 
 impl ArchiveCommand {
@@ -56,6 +72,13 @@ impl ArchiveCommand {
     pub fn restore<'b>(archive: &ArchiveObject, bytes: &'b [u8]) -> impl Iterator<Item = Self> + use<'b> {
         let (chunks, meeting, sealed) = ((0..).zip(bytes.chunks(CHUNK_BYTES)), archive.meeting, archive.sealed);
         chunks.map(move |(number, bytes)| Self::Restore { meeting, sealed, number, bytes: bytes.into() })
+    }
+
+    /// The command that replaces an archive with its pieces, and with the bytes of its `rest`.
+    #[must_use]
+    pub fn split(archive: &ArchiveObject, pieces: Vec<Piece>, rest: &[u8]) -> Self {
+        let (meeting, sealed, source) = (archive.meeting, archive.sealed, archive.object.id);
+        Self::Split { meeting, sealed, source, pieces, rest: Sha256::digest(rest).into() }
     }
 }
 
@@ -68,9 +91,12 @@ impl FeatureCommand for ArchiveCommand {
     fn properties(&self) -> Properties<'_> {
         match self {
             Self::GiveUp { meeting, .. } => Properties::audited_in("meeting.give_up_archive", *meeting).frees_space(),
-            Self::Seal { .. } | Self::SealSegment { .. } | Self::Restore { .. } | Self::Pack { .. } => {
-                Properties::default().frees_space()
-            }
+            Self::Seal { .. }
+            | Self::SealSegment { .. }
+            | Self::Restore { .. }
+            | Self::Pack { .. }
+            | Self::ListPeople { .. }
+            | Self::Split { .. } => Properties::default().frees_space(),
         }
     }
 
@@ -83,6 +109,12 @@ impl FeatureCommand for ArchiveCommand {
             Self::SealSegment { meeting, kind, object } => state.seal_segment(*meeting, *kind, object),
             Self::GiveUp { meeting, file } => state.give_up(*meeting, *file)?,
             Self::Pack { meeting, files, object } => state.pack(*meeting, files, object),
+            Self::ListPeople { meeting, sealed, source, people } => {
+                state.list_people((*meeting, *sealed), *source, people)
+            }
+            Self::Split { meeting, sealed, source, pieces, rest } => {
+                state.split((*meeting, *sealed), *source, pieces, rest)
+            }
         }
         Ok(Applied::Done)
     }
@@ -151,19 +183,30 @@ impl State {
             return self.add_segment_chunk((id, sealed), number, bytes);
         };
         self.restored_chunks.insert((id, number), Arc::clone(bytes));
-        let chunks = || self.restored_chunks.prefixed(&id, None).map(|(_, chunk)| &**chunk);
-        if chunks().map(|chunk| chunk.len() as u64).sum::<u64>() < object.size {
+        if self.restored_chunks.prefixed(&id, None).map(|(_, chunk)| chunk.len() as u64).sum::<u64>() < object.size {
             return Ok(());
         }
-        let content = Content::decode(&object, &chunks().collect::<Vec<&[u8]>>().concat());
+        let content = Content::decode(&object, &self.take_chunks(id)).ok_or(Rejection::Archived)?;
+        self.replace_archive(id, content, |_| ());
+        Ok(())
+    }
+
+    /// Removes and joins the chunks that have arrived of an archive.
+    pub(super) fn take_chunks(&mut self, id: MeetingId) -> Vec<u8> {
+        let bytes =
+            self.restored_chunks.prefixed(&id, None).map(|(_, chunk)| &**chunk).collect::<Vec<&[u8]>>().concat();
         self.restored_chunks.remove_meeting(id);
-        let content = content.ok_or(Rejection::Archived)?;
+        bytes
+    }
+
+    /// Makes an archived meeting resident, and does its deferred work. `add_segments` adds what `content` lacks.
+    pub(super) fn replace_archive(&mut self, id: MeetingId, content: Content, add_segments: impl FnOnce(&mut Self)) {
         let due = self.archive(id).map(|archive| self.deferred_work(archive)).unwrap_or_default();
         self.remove_archive(id);
         self.add_content(content);
+        add_segments(self);
         self.do_deferred_work(id, &due);
         self.review_restored(id);
-        Ok(())
     }
 
     /// Removes the row of an archive. The nodes then delete its object.

@@ -5,7 +5,8 @@
 
 use std::sync::Arc;
 
-use super::command::is_content_of;
+use sha2::{Digest, Sha256};
+
 use crate::model::{MeetingId, StoredObject};
 use crate::record::{decode, encode};
 use crate::state::content::declarations;
@@ -20,7 +21,11 @@ impl Content {
     /// Decodes an archive. Returns `None` if the bytes don't match the object's hash.
     #[must_use]
     pub fn decode(object: &StoredObject, bytes: &[u8]) -> Option<Self> {
-        let rows: Vec<Row> = is_content_of(object, bytes).then(|| decode(bytes).ok())??;
+        Self::decode_hashed(&object.sha256, bytes)
+    }
+
+    pub(super) fn decode_hashed(sha256: &[u8; 32], bytes: &[u8]) -> Option<Self> {
+        let rows: Vec<Row> = (Sha256::digest(bytes)[..] == *sha256).then(|| decode(bytes).ok())??;
         State::from_rows_uncounted(rows.into_iter().map(Ok::<_, RowError>)).ok().map(Self)
     }
 }

@@ -2,10 +2,12 @@
 //! storage. The content of its past occurrences moves into **segments**: archives that each hold one [`SegmentKind`].
 //!
 //! A row is either resident or in exactly one segment. Readers add segments to a copy of the state ([`rows`]). A command
-//! that changes old content is rejected until the segments of that kind are restored ([`needs`]).
+//! that changes old content is rejected until the segments of that kind are restored ([`needs`]). An erasure restores only
+//! the segments that name the person ([`people`]).
 
 pub(crate) mod erasure;
 pub(crate) mod needs;
+pub(crate) mod people;
 mod rows;
 
 #[cfg(test)]
@@ -19,30 +21,41 @@ use super::command::is_content_of;
 use super::content::Content;
 use super::{ARCHIVE_FILE, ArchiveObject};
 use crate::format::struct_layout;
-use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, StoredObject, Timestamp};
-use crate::state::content::archiving::{Archived, all_segments};
+use crate::model::{FileId, Meeting, MeetingId, MeetingStatus, MeetingType, ObjectId, StoredObject, Timestamp};
+use crate::state::content::archiving::all_segments;
 use crate::state::content::{ContentKind, Limit, SegmentKind, declarations};
+use crate::state::eviction::Size;
+use crate::state::features::quotas::ledger::ROW_BYTES;
 use crate::state::invariant::ensure;
 use crate::state::{Rejection, State};
 
 /// A segment of fewer bytes is merged with the next one of its kind, so that a series has few objects and rows.
 const SMALL_BYTES: u64 = if cfg!(test) { 200 } else { 64 * 1024 };
 
+/// A segment ends with the entry that brings it to this size, as quotas count it. A restore takes about six times as much
+/// memory on every node.
+pub(crate) const SEGMENT_BYTES: u64 = if cfg!(test) { 20_000 } else { 4_000_000 };
+
+/// Segments of more bytes than this in total are never brought into memory together for an erasure or for one archive.
+pub(super) const ARCHIVE_BYTES_MAX: u64 = 4 * SEGMENT_BYTES;
+
 /// What stays in memory of a segment. Its object is recorded like that of a file, under [`file_of`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Segment {
-    kind: SegmentKind,
+    pub(super) kind: SegmentKind,
     /// The end of the latest occurrence when it was sealed. None of its content is newer.
     pub(crate) until: Timestamp,
     /// The number of its entries, as the limit of their kind counts them.
-    entries: u64,
+    pub(super) entries: u64,
     /// The size of its rows as quotas count it, in bytes.
     pub(crate) bytes: u64,
     /// The end of the oldest occurrence that had content which can expire, when it was sealed.
     pub(crate) oldest_expirable: Option<Timestamp>,
+    /// The [`people`] whom it names. Without a list, it may name anybody.
+    pub(super) people: Option<Arc<[u32]>>,
 }
 
-struct_layout!(Segment { kind, until, entries, bytes, oldest_expirable });
+struct_layout!(Segment { kind, until, entries, bytes, oldest_expirable } since 7 { people });
 
 /// The file id of the segment that was sealed at a log index. No real file has such an id, since those are UUIDv7.
 pub(super) const fn file_of(sealed: u64) -> FileId {
@@ -60,7 +73,26 @@ impl State {
     #[must_use]
     pub fn uses_segments(&self, meeting: &Meeting) -> bool {
         let is_series = meeting.meeting_type == MeetingType::Recurring && meeting.status != MeetingStatus::Ended;
-        is_series && !meeting.is_dormant() && self.cluster_version() >= 4
+        is_series && !meeting.is_dormant() && self.cluster_version() >= 4 || self.outgrows_archive(meeting.id)
+    }
+
+    /// Whether segments have a size limit and a list of people.
+    pub(super) fn bounds_segments(&self) -> bool {
+        self.cluster_version() >= 7
+    }
+
+    /// Whether a series keeps its segments even when it is over or dormant, because one archive would be too large.
+    pub(super) fn outgrows_archive(&self, id: MeetingId) -> bool {
+        self.bounds_segments() && (self.has_large_segments(id) || self.has_too_many_occurrences_for_archive(id))
+    }
+
+    pub(super) fn has_large_segments(&self, id: MeetingId) -> bool {
+        self.segments(id).map(|(_, segment)| segment.bytes).sum::<u64>() > ARCHIVE_BYTES_MAX
+    }
+
+    /// The segment with this key, if it still has this object.
+    pub(super) fn segment_with(&self, key @ (id, sealed): (MeetingId, u64), object: ObjectId) -> Option<&Segment> {
+        self.segments.get(&key).filter(|_| self.object(id, file_of(sealed)).is_some_and(|one| one.id == object))
     }
 
     /// The segments of a series, oldest first, each with the log index at which it was sealed.
@@ -92,8 +124,16 @@ impl State {
 
     /// The number of archived entries of a series, as the limit of their kind counts them.
     pub(crate) fn archived_entries(&self, series: MeetingId, kind: ContentKind) -> usize {
+        self.archived_size(series, kind).count
+    }
+
+    /// Like [`Self::archived_entries`], with the bytes of their values if each entry is a row.
+    pub(crate) fn archived_size(&self, series: MeetingId, kind: ContentKind) -> Size {
         let all = self.segments(series).filter(|(_, segment)| segment.kind.content() == kind);
-        usize::try_from(all.map(|(_, segment)| segment.entries).sum::<u64>()).unwrap_or(usize::MAX)
+        let (count, bytes) = all.fold((0, 0_u64), |(count, bytes), (_, one)| (count + one.entries, bytes + one.bytes));
+        let [count, bytes] =
+            [count, bytes.saturating_sub(count * ROW_BYTES)].map(|sum| usize::try_from(sum).unwrap_or(usize::MAX));
+        Size { count, bytes }
     }
 
     /// The archives that hold these kinds of a meeting's content, oldest first: its one archive, or its segments.
@@ -109,16 +149,12 @@ impl State {
         wanted.filter_map(with_object).collect()
     }
 
-    /// The segments to restore before more content of their kind is sealed: the small ones, or all of them if the
-    /// series is over a limit, because only resident content is evicted.
+    /// The segments to restore before more content of their kind is sealed: the small ones, or those that it continues.
     #[must_use]
     pub fn segments_to_merge(&self, series: MeetingId, kind: SegmentKind) -> Vec<ArchiveObject> {
         let mut all = self.archives_with(series, &[kind]);
-        let (entries, bytes) =
-            (self.archived_entries(series, kind.content()), all.iter().map(|one| one.object.size).sum());
-        let archived = Archived { segments: all.len(), entries, bytes, allowance: self.allowance(series) };
-        let is_over = (kind.declaration().is_over)(archived);
-        all.retain(|one| is_over || one.object.size < SMALL_BYTES);
+        let is_continued = kind.declaration().details.is_cumulative && all.len() > 1;
+        all.retain(|one| is_continued || one.object.size < SMALL_BYTES);
         all
     }
 
@@ -135,7 +171,8 @@ impl State {
         self.remove_past_rows(id, &rows);
         self.trim_outbox_texts();
         let (entries, bytes) = ((kind.declaration().count)(&rows) as u64, self.removed_bytes(id));
-        self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable });
+        let people = self.bounds_segments().then(|| people::people_in(&rows)).flatten();
+        self.segments.insert((id, self.revision), Segment { kind, until, entries, bytes, oldest_expirable, people });
         self.objects.insert((id, file_of(self.revision)), Arc::clone(object));
     }
 

@@ -1,7 +1,13 @@
 //! What a kind of content declares about archives. All its rows move into the archive of a meeting that is over.
 
+use std::cell::Cell;
+
 use super::{ContentKind, SegmentKind, declarations};
+use crate::format::Layout;
 use crate::model::{Meeting, MeetingId, Participant, Timestamp, UserId};
+use crate::state::archives::segments::people::Named;
+use crate::state::features::quotas::ledger::row_bytes;
+use crate::state::tables::{SortKey, Table};
 use crate::state::{Archive, State};
 
 pub(crate) struct Archiving {
@@ -29,12 +35,12 @@ pub(crate) struct Segments {
     pub(crate) split: Split,
     /// Whether there are resident rows to move.
     pub(crate) is_due: fn(&State, &Past<'_>) -> bool,
-    /// Copies those rows into the last state.
+    /// Copies those rows into the last state, one entry after the other, while the segment [has room](Past::has_room).
     pub(crate) copy: fn(&State, &Past<'_>, &mut State),
-    /// The number of entries in such a copy, as `is_over` counts them.
+    /// The number of entries in such a copy, as the limit of their kind counts them.
     pub(crate) count: fn(&State) -> usize,
-    /// Whether a series has archived more than its limit. Its segments are then restored, to evict the surplus.
-    pub(crate) is_over: fn(Archived) -> bool,
+    /// The people for whom `erase` changes such a copy, apart from those that its tables declare.
+    pub(crate) names: for<'s> fn(&'s State) -> Vec<Named<'s>>,
     /// Repeats an erasure in the rows of a segment that has just been restored.
     pub(crate) erase: fn(&mut State, &MissedErasure<'_>),
     pub(crate) details: Details,
@@ -48,10 +54,13 @@ pub(crate) struct Details {
     pub(crate) is_needed: fn(&State, MeetingId, Timestamp) -> bool,
     /// Follows the restore or the loss of any segment of a series.
     pub(crate) after_removal: fn(&mut State, MeetingId),
+    /// Whether later occurrences continue the rows, so that their limit applies only when the segments are merged.
+    pub(crate) is_cumulative: bool,
 }
 
 impl Details {
-    pub(crate) const NONE: Self = Self { add: None, is_needed: |_, _, _| false, after_removal: |_, _| () };
+    pub(crate) const NONE: Self =
+        Self { add: None, is_needed: |_, _, _| false, after_removal: |_, _| (), is_cumulative: false };
 }
 
 /// How the content of a series is divided among segments.
@@ -71,16 +80,31 @@ pub(crate) struct Past<'s> {
     pub(crate) kind: SegmentKind,
     /// The log index before which rows belong to them.
     pub(crate) end: u64,
+    /// The bytes that are missing to a full segment.
+    room: Cell<u64>,
 }
 
-/// What a series has in the segments of one kind.
-#[derive(Clone, Copy)]
-pub(crate) struct Archived {
-    pub(crate) segments: usize,
-    pub(crate) entries: usize,
-    pub(crate) bytes: u64,
-    /// See [`State::allowance`].
-    pub(crate) allowance: usize,
+impl<'s> Past<'s> {
+    pub(crate) const fn new(series: &'s Meeting, kind: SegmentKind, end: u64, room: u64) -> Self {
+        Self { series, kind, end, room: Cell::new(room) }
+    }
+
+    /// Whether the segment takes another entry.
+    pub(crate) fn has_room(&self) -> bool {
+        self.room.get() > 0
+    }
+
+    /// Copies rows into a table of the segment.
+    pub(crate) fn copy<'r, K, V>(&self, to: &mut Table<K, V>, rows: impl IntoIterator<Item = (&'r K, &'r V)>)
+    where
+        K: SortKey + Clone + Send + Sync + 'static,
+        V: Layout + Clone + Send + Sync + 'static,
+    {
+        for (key, value) in rows {
+            self.room.set(self.room.get().saturating_sub(row_bytes(key, value)));
+            to.insert(key.clone(), value.clone());
+        }
+    }
 }
 
 /// An erasure that happened while a segment was archived.

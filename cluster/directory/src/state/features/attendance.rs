@@ -26,11 +26,14 @@ use crate::state::State;
 use crate::state::features::analytics::engagement::engagement;
 use crate::state::index::is_live;
 
-/// The maximum number of stored occurrences of a series. The oldest are deleted first.
+/// The maximum number of stored occurrences before cluster version 7. That many fit into the row of an archived meeting.
 pub(crate) const OCCURRENCES_MAX: usize = if cfg!(test) { 5 } else { 1_000 };
 
-/// The maximum number of attendees in all stored occurrences of a series, times its [allowance](State::allowance).
-/// The oldest occurrences lose their attendees first, and the latest one always keeps them.
+/// The maximum from cluster version 7: a daily class for 27 years. A start is never refused, so the oldest are deleted.
+const KEPT_OCCURRENCES_MAX: usize = 10 * OCCURRENCES_MAX;
+
+/// The maximum number of attendees in all stored occurrences of a series before cluster version 7, times its
+/// [allowance](State::allowance). The oldest occurrences lose their attendees first, and the latest one always keeps them.
 pub(crate) const ATTENDEES_MAX: usize = if cfg!(test) { 8 } else { 50_000 };
 
 /// The number of attendees in a row. The row still fits into a stored value if each of them has all possible visits.
@@ -217,16 +220,26 @@ impl State {
 
     pub(crate) fn evict_occurrences(&mut self, series: MeetingId) {
         let newest_first: Vec<_> = self.occurrences.prefixed(&series, None).rev().map(|(key, _)| *key).collect();
+        let (occurrences_max, attendees_max) = if self.evicts_content() {
+            (OCCURRENCES_MAX, ATTENDEES_MAX * self.allowance(series))
+        } else {
+            (KEPT_OCCURRENCES_MAX, usize::MAX)
+        };
         let mut attendees = 0;
         for (place, key) in newest_first.into_iter().enumerate() {
             attendees += self.stored_attendees(&key).count();
-            if place >= OCCURRENCES_MAX || place > 0 && attendees > ATTENDEES_MAX * self.allowance(series) {
+            if place >= occurrences_max || place > 0 && attendees > attendees_max {
                 self.remove_attendees(key);
             }
-            if place >= OCCURRENCES_MAX {
+            if place >= occurrences_max {
                 self.occurrences.remove(&key);
             }
         }
+    }
+
+    /// Whether the totals of a meeting's occurrences don't fit into the row that keeps them while it is archived.
+    pub(crate) fn has_too_many_occurrences_for_archive(&self, meeting: MeetingId) -> bool {
+        self.occurrences.prefixed(&meeting, None).nth(OCCURRENCES_MAX).is_some()
     }
 
     /// The stored occurrences of a series that have attendees, each with its end.

@@ -27,11 +27,10 @@ use crate::state::{
     Applied, EventKind, FeatureCommand, Growth, Job, Need, Properties, Queue, RecordingRejection, Rejection, State,
 };
 
-/// The maximum number of captions in a meeting, about fifty hours of speech. See [`crate::state::eviction`] for the
-/// eviction order.
+/// The capacity for captions in a meeting, about fifty hours of speech.
 pub const CAPTIONS_MAX: usize = if cfg!(test) { 12 } else { 50_000 };
 
-/// The maximum from cluster version 6, which holds the transcripts of about 200 classes of a series.
+/// The capacity from cluster version 6, which holds the transcripts of about 200 classes of a series.
 const TRANSCRIBED_MAX: usize = if cfg!(test) { CAPTIONS_MAX } else { 4 * CAPTIONS_MAX };
 
 /// The maximum number of captions per command.
@@ -198,6 +197,11 @@ impl FeatureCommand for CaptionCommand {
     }
 }
 
+/// Typed captions count towards the share of the captioner, and recognised speech towards that of the speaker.
+fn charged_for(caption: &Caption) -> Option<ParticipantId> {
+    if caption.source == CaptionSource::Speech { caption.participant } else { caption.writer }
+}
+
 fn check_sizes(captions: &[Caption]) -> Result<(), Rejection> {
     let is_short = |one: &Caption| {
         one.text.len() <= CAPTION_TEXT_MAX
@@ -320,6 +324,7 @@ impl State {
             return Err(RecordingRejection::Held.into());
         }
         captions.retain(|one| !is_refused(one));
+        self.check_room_for_lines(meeting, &captions)?;
         let captions: Arc<[Caption]> = captions.into();
         if !captions.is_empty() {
             self.put_captions((meeting, self.revision), Some(Arc::clone(&captions)));
@@ -334,6 +339,7 @@ impl State {
         check_sizes(&lines)?;
         let unfrozen = lines.into_iter().filter(|one| !self.is_frozen(meeting, one));
         let lines: Arc<[Caption]> = (0..).zip(unfrozen).map(|(number, one)| Caption { number, ..one }).collect();
+        self.check_room_for_lines(meeting, &lines)?;
         self.put_captions((meeting, self.revision), Some(lines));
         self.trim_captions(meeting);
         Ok(Applied::Done)
@@ -370,8 +376,25 @@ impl State {
         if self.cluster_version() >= 6 { TRANSCRIBED_MAX } else { CAPTIONS_MAX }
     }
 
+    /// Checks that a meeting stores more captions of a speaker or a captioner. `None` stands for all applications.
+    ///
+    /// # Errors
+    /// [`Rejection::ListFull`] or [`Rejection::ShareOfListUsed`]
+    pub fn check_room_for_captions(&self, meeting: MeetingId, writer: Option<ParticipantId>) -> Result<(), Rejection> {
+        let capacity = Size { count: self.captions_max(), bytes: 0 };
+        self.check_capacity(meeting, &[LIST], self.writer(meeting, writer), capacity)
+    }
+
+    /// Held captions have a limit of their own.
+    fn check_room_for_lines(&self, meeting: MeetingId, lines: &[Caption]) -> Result<(), Rejection> {
+        let first = lines.iter().find(|one| !self.is_held(meeting, *one));
+        first.map_or(Ok(()), |one| self.check_room_for_captions(meeting, charged_for(one)))
+    }
+
     pub(crate) fn trim_captions(&mut self, meeting: MeetingId) {
-        while let Some(entry) = self.surplus_captions(meeting) {
+        while self.evicts_content()
+            && let Some(entry) = self.surplus_captions(meeting)
+        {
             self.put_captions((meeting, entry), None);
         }
     }
@@ -387,7 +410,6 @@ impl State {
         u64::try_from(victim.entry).ok()
     }
 
-    /// For fair eviction, typed captions are charged to the captioner, and recognised speech to the speaker.
     pub(crate) fn share_of_captions(
         &self,
         index: &Index,
@@ -395,10 +417,9 @@ impl State {
         entry: u64,
         captions: &[Caption],
     ) -> Evictable {
-        let writer = |one: &Caption| if one.source == CaptionSource::Speech { one.participant } else { one.writer };
         Evictable {
             list: (meeting, LIST),
-            writer: self.writer(meeting, captions.first().and_then(writer)),
+            writer: self.writer(meeting, captions.first().and_then(charged_for)),
             entry: entry.into(),
             size: Size { count: captions.len(), bytes: 0 },
             is_held: captions.iter().any(|one| index.is_held(meeting, one)),

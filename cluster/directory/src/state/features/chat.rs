@@ -1,12 +1,12 @@
-//! Meeting chat. A full chat evicts messages ([`eviction`]).
+//! Meeting chat. A full chat refuses messages ([`limits`]).
 //!
 //! A message is stored under the log index of the entry that sent it. This number also orders the messages for clients.
 
 mod changes;
 pub(crate) mod content;
 mod edits;
-mod eviction;
 mod layouts;
+mod limits;
 mod reactions;
 pub(crate) mod rejection;
 

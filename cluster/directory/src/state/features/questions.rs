@@ -22,8 +22,7 @@ use crate::state::{
     RecordingRejection, Rejection, State, WebhookEvent,
 };
 
-/// The maximum number of questions in a meeting, times its [allowance](State::allowance). See
-/// [`crate::state::eviction`] for the eviction order.
+/// The capacity for questions in a meeting, times its [allowance](State::allowance).
 pub const QUESTIONS_CAP: usize = if cfg!(test) { 20 } else { 2_000 };
 
 /// The maximum size of a question or an answer, in bytes: 2,000 characters in any script.
@@ -209,6 +208,11 @@ impl State {
         {
             return Err(RecordingRejection::Held.into());
         }
+        if !self.is_held(meeting, &question) {
+            let lists = if anonymous { [UNNAMED, NAMED] } else { [NAMED, UNNAMED] };
+            let capacity = Size { count: QUESTIONS_CAP * self.allowance(meeting), bytes: 0 };
+            self.check_capacity(meeting, &lists, self.writer(meeting, Some(participant)), capacity)?;
+        }
         if !is_secret {
             self.count_contribution(meeting, participant);
         }
@@ -219,7 +223,9 @@ impl State {
     }
 
     pub(crate) fn trim_questions(&mut self, meeting: MeetingId) {
-        while let Some(id) = self.surplus_question(meeting) {
+        while self.evicts_content()
+            && let Some(id) = self.surplus_question(meeting)
+        {
             self.remove_question(meeting, id);
             self.question_changed(meeting, id);
         }

@@ -66,6 +66,9 @@ impl Command {
             Self::Whiteboard(WhiteboardCommand::AddSlide { meeting, slide, .. }) => {
                 Some((*meeting, vec![&*slide.small, &*slide.large]))
             }
+            Self::Archive(ArchiveCommand::Split { meeting, pieces, .. }) => {
+                Some((*meeting, pieces.iter().map(|piece| &*piece.object).collect()))
+            }
             Self::Audit(AuditCommand::Seal { object, .. }) => Some((AUDIT_TRAIL, vec![&**object])),
             _ => None,
         }

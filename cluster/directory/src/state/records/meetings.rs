@@ -16,7 +16,7 @@ const IDLE_SINCE_VERSION: u8 = 6;
 /// After this many occurrences, a series may keep as much more as a single meeting keeps in all.
 const DATES_PER_ALLOWANCE: u32 = 10;
 
-/// Eviction needs a whole list in memory, which bounds [`State::allowance`].
+/// Readers load a whole list, which bounds [`State::allowance`].
 const ALLOWANCE_MAX: u32 = 10;
 
 impl State {
@@ -76,8 +76,7 @@ impl State {
         self.meeting(id).and_then(|meeting| meeting.recurrence.as_ref()).into_iter().flat_map(|rule| &rule.moved)
     }
 
-    /// The factor for the limits beyond which old entries are evicted. It grows with a series, so that a year of classes
-    /// keeps its first weeks.
+    /// The factor for the capacity of a meeting's lists. It grows with a series, so that a year of classes fits.
     #[must_use]
     pub fn allowance(&self, id: MeetingId) -> usize {
         let dates = self.meeting(id).filter(|_| self.cluster_version() >= 6).map_or(0, |one| one.occurrence);

@@ -239,7 +239,7 @@ impl State {
         self
     }
 
-    fn insert_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {
+    pub(crate) fn insert_row(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {
         let (&number, key) = key.split_first().ok_or(RowError::UnknownTable(0))?;
         if number != HEADER {
             return self.insert_into_table(number, key, value);

@@ -1,4 +1,4 @@
-//! Full lists evict from their largest writer.
+//! Before cluster version 7, full lists evict from their largest writer.
 
 use super::*;
 use crate::model::{Message, Pseudonym};

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::SEGMENT_BYTES;
 use super::needs::Need;
 use crate::model::{Meeting, MeetingId, Timestamp};
 use crate::state::State;
@@ -37,7 +38,8 @@ impl State {
         let mut kinds = self.kinds_for(series.id, Need::Everything);
         kinds.retain(|&kind| {
             let segments = kind.declaration();
-            (segments.is_due)(self, &Past { series, kind, end }) && !(segments.details.is_needed)(self, series.id, now)
+            (segments.is_due)(self, &Past::new(series, kind, end, u64::MAX))
+                && !(segments.details.is_needed)(self, series.id, now)
         });
         kinds
     }
@@ -48,10 +50,11 @@ impl State {
         self.past_rows(self.meeting(series)?, kind)?.0.encoded_rows()
     }
 
-    /// A state with only the resident rows of past occurrences, and the end of the latest occurrence.
+    /// A state with the oldest resident rows of past occurrences that fill a segment, and the end of the latest occurrence.
     pub(super) fn past_rows(&self, series: &Meeting, kind: SegmentKind) -> Option<(Self, Timestamp)> {
         let ((end, ended_at), mut rows) = (self.end_of_past(series)?, Self::default());
-        (kind.declaration().copy)(self, &Past { series, kind, end }, &mut rows);
+        let room = if self.bounds_segments() { SEGMENT_BYTES } else { u64::MAX };
+        (kind.declaration().copy)(self, &Past::new(series, kind, end, room), &mut rows);
         Some((rows, ended_at))
     }
 

@@ -1,5 +1,7 @@
 //! Segments must be invisible: a series that archives its occurrences behaves like one that doesn't.
 
+mod large;
+
 use proptest::prelude::*;
 
 use super::file_of;
@@ -62,9 +64,9 @@ impl Class {
     }
 
     fn seal(&mut self) {
-        let state = self.log.state.clone();
-        for kind in state.meeting(SERIES).map(|one| state.kinds_to_seal(one, state.now())).unwrap_or_default() {
-            let object = self.objects.put(state.segment_bytes(SERIES, kind).unwrap());
+        let next = |state: &State| state.kinds_to_seal(state.meeting(SERIES)?, state.now()).first().copied();
+        while let Some(kind) = next(&self.log.state) {
+            let object = self.objects.put(self.log.state.segment_bytes(SERIES, kind).unwrap());
             self.run(&ArchiveCommand::SealSegment { meeting: SERIES, kind, object });
             assert!(self.log.state.has_archive(SERIES, self.log.index));
         }
@@ -212,8 +214,9 @@ proptest! {
     #[test]
     fn segments_change_no_result_and_no_content(
         steps in prop::collection::vec(prop_oneof![12 => step(), 1 => step_of(lifecycle())], 1..160),
+        version in prop::sample::select(vec![4, 7]),
     ) {
-        let mut class = Class::new(4);
+        let mut class = Class::new(version);
         let mut plain = class.log.state.clone();
         // Times in segments are not corrected, and another meeting would share the ids of polls and questions.
         let is_comparable = |command: &Command| !matches!(command, Command::SetTimeBack { .. } | Command::CreateMeeting(_));

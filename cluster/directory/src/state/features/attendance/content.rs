@@ -1,7 +1,7 @@
 //! The life cycle of the attendees of past occurrences.
 
-use super::ATTENDEES_MAX;
 use crate::model::Participant;
+use crate::state::archives::segments::people::Named;
 use crate::state::content::{
     Archiving, Audience, Declaration, Details, Erasure, Expiry, Hold, Limit, SegmentKind, Segments, Split, tables,
 };
@@ -28,9 +28,15 @@ pub(crate) const CONTENT: Declaration = Declaration {
     archiving: Archiving::with(Segments {
         split: Split::ByTime(SegmentKind::Attendance),
         is_due: |state, past| state.attendees.prefixed(&past.series.id, None).next().is_some(),
-        copy: |state, past, rows| rows.attendees.copy_prefixed(&state.attendees, &past.series.id),
+        copy: |state, past, rows| {
+            let all = state.attendees.prefixed(&past.series.id, None);
+            past.copy(&mut rows.attendees, all.take_while(|_| past.has_room()));
+        },
         count: |rows| rows.attendees.values().map(|row| row.len()).sum(),
-        is_over: |archived| archived.entries > ATTENDEES_MAX * archived.allowance,
+        names: |rows| {
+            let all = rows.attendees.values().flat_map(|row| row.iter());
+            all.map(|one| Named::Participant(one.participant)).collect()
+        },
         erase: |state, missed| missed.participant.iter().for_each(|one| erase(state, one)),
         details: Details { add: Some(add_segment), ..Details::NONE },
     }),

@@ -1,6 +1,6 @@
 //! The attendance of each occurrence.
 
-use super::{ATTENDEES_MAX, HeldOccurrence, VISITS_MAX};
+use super::{ATTENDEES_MAX, HeldOccurrence, OCCURRENCES_MAX, VISITS_MAX};
 use crate::state::MeetingPatch;
 use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
@@ -127,6 +127,14 @@ fn attendees_and_visits_are_bounded_and_totals_stay() {
     class.hold(&[2], |class| (0..=VISITS_MAX).for_each(|_| leave_and_return(class)));
     assert_eq!([0, 1, 2].map(|place| class.attendees(place).len()), [0, 4, 1]);
     assert_eq!((class.totals()[0], class.attendees(2)[0].visits.len()), ((4, 16), VISITS_MAX));
+}
+
+#[test]
+fn from_cluster_version_7_old_occurrences_keep_their_attendees() {
+    let mut class = Class::new(7, MeetingType::Recurring);
+    (0..=OCCURRENCES_MAX).for_each(|_| class.hold(&[1, 2, 3, 4], |_| {}));
+    assert_eq!((class.held().len(), class.attendees(0).len()), (OCCURRENCES_MAX + 1, 4));
+    assert!(class.0.state.has_too_many_occurrences_for_archive(meeting(1)));
 }
 
 #[test]

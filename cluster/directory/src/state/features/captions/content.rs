@@ -1,8 +1,5 @@
 //! The life cycle of captions.
 
-use std::sync::Arc;
-
-use super::TRANSCRIBED_MAX;
 use crate::model::{Caption, Cut, Meeting, Permission, Recording, Timestamp};
 use crate::state::content::expiry::{Ends, Inventory, NEVER};
 use crate::state::content::{
@@ -36,10 +33,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
         is_due: |state, past| state.captions(past.series.id).next().is_some_and(|(entry, _)| entry < past.end),
         copy: |state, past, rows| {
             let all = state.captions.range((past.series.id, 0)..(past.series.id, past.end));
-            rows.captions = all.map(|(key, captions)| (*key, Arc::clone(captions))).collect();
+            past.copy(&mut rows.captions, all.take_while(|_| past.has_room()));
         },
         count: |rows| rows.captions.values().map(|row| row.len()).sum(),
-        is_over: |archived| archived.entries > TRANSCRIBED_MAX,
+        names: |_| Vec::new(),
         erase: |state, missed| missed.participant.iter().for_each(|one| state.forget_captions_of(one)),
         details: Details {
             add: Some(|state, rows| {

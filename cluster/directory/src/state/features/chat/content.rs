@@ -1,10 +1,7 @@
 //! The life cycle of messages and their reactions.
 
-use std::sync::Arc;
-
 use uuid::Uuid;
 
-use super::{BYTES_CAP, MESSAGES_CAP};
 use crate::model::{ChatReader, MeetingId, Message, MessageId, Permission, Timestamp};
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{
@@ -43,23 +40,19 @@ pub(crate) const CONTENT: Declaration = Declaration {
             split: Split::ByTime(SegmentKind::Chat),
             is_due: |state, past| state.messages_before(past.series.id, past.end).next().is_some(),
             copy: |state, past, rows| {
-                for (key, message) in state.chat.range((past.series.id, 0)..(past.series.id, past.end)) {
-                    rows.chat.insert(*key, Arc::clone(message));
-                    let files = message.files.iter().filter_map(|file| state.files.get(&(key.0, file.id)));
-                    for file in files.filter(|file| file.packed.is_some()) {
-                        rows.files.insert((key.0, file.info.id), Arc::clone(file));
+                let messages = state.chat.range((past.series.id, 0)..(past.series.id, past.end));
+                for (key, message) in messages.take_while(|_| past.has_room()) {
+                    past.copy(&mut rows.chat, [(key, message)]);
+                    for file in &message.files {
+                        let record = state.files.prefixed(&(key.0, file.id), None);
+                        past.copy(&mut rows.files, record.filter(|(_, file)| file.packed.is_some()));
                     }
-                    if let Some(reactions) = state.chat_reactions.get(key) {
-                        rows.chat_reactions.insert(*key, Arc::clone(reactions));
-                        rows.chat_reactors.copy_prefixed(&state.chat_reactors, key);
-                    }
+                    past.copy(&mut rows.chat_reactions, state.chat_reactions.prefixed(key, None));
+                    past.copy(&mut rows.chat_reactors, state.chat_reactors.prefixed(key, None));
                 }
             },
             count: |rows| rows.chat.len(),
-            is_over: |archived| {
-                archived.entries > MESSAGES_CAP * archived.allowance
-                    || archived.bytes > (BYTES_CAP * archived.allowance) as u64
-            },
+            names: |_| Vec::new(),
             erase: |state, missed| {
                 missed.participant.iter().for_each(|one| state.erase_messages_of(one.meeting, one.id, missed.was_live));
             },

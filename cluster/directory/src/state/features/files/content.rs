@@ -34,12 +34,12 @@ pub(crate) const CONTENT: Declaration = Declaration {
             split: Split::WithOwners(SegmentKind::Files),
             is_due: |state, past| past_images(state, past).next().is_some(),
             copy: |state, past, rows| {
-                for file in past_images(state, past) {
-                    rows.files.insert((file.meeting, file.info.id), Arc::clone(file));
+                for file in past_images(state, past).take_while(|_| past.has_room()) {
+                    past.copy(&mut rows.files, [(&(file.meeting, file.info.id), file)]);
                 }
             },
             count: |rows| rows.files.len(),
-            is_over: |_| false,
+            names: |_| Vec::new(),
             erase: |state, missed| {
                 if let Some(one) = missed.participant.as_ref().filter(|_| !missed.rows.files.is_empty()) {
                     state.delete_files_without_message_of(one.meeting, one.id);

@@ -32,13 +32,13 @@ pub(crate) const CONTENT: Declaration = Declaration {
         split: Split::ByTime(SegmentKind::Notes),
         is_due: |state, past| past_notes(state, past.series).next().is_some(),
         copy: |state, past, rows| {
-            for one in past_notes(state, past.series) {
-                rows.notes.copy_prefixed(&state.notes, &(one.meeting, one.id));
-                rows.notes_edits.copy_prefixed(&state.notes_edits, &one.id);
+            for one in past_notes(state, past.series).take_while(|_| past.has_room()) {
+                past.copy(&mut rows.notes, state.notes.prefixed(&(one.meeting, one.id), None));
+                past.copy(&mut rows.notes_edits, state.notes_edits.prefixed(&one.id, None));
             }
         },
         count: |rows| rows.notes.len(),
-        is_over: |_| false,
+        names: |_| Vec::new(),
         erase: |state, missed| missed.participant.iter().for_each(|one| state.erase_edits_of(one.meeting, one.id)),
         details: Details::NONE,
     }),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use uuid::Uuid;
 
 use crate::model::{Meeting, MeetingId, Poll, PollId, PollStatus};
+use crate::state::archives::segments::people::Named;
 use crate::state::content::archiving::MissedErasure;
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{
@@ -36,13 +37,13 @@ pub(crate) const CONTENT: Declaration = Declaration {
                 past_polls(state, past.series).next().is_some() && !is_unlinking(state, past.series.id)
             },
             copy: |state, past, rows| {
-                for poll in past_polls(state, past.series) {
-                    rows.polls.copy_prefixed(&state.polls, &(poll.meeting, poll.id));
-                    rows.votes.copy_prefixed(&state.votes, &poll.id);
+                for poll in past_polls(state, past.series).take_while(|_| past.has_room()) {
+                    past.copy(&mut rows.polls, state.polls.prefixed(&(poll.meeting, poll.id), None));
+                    past.copy(&mut rows.votes, state.votes.prefixed(&poll.id, None));
                 }
             },
             count: |rows| rows.polls.len(),
-            is_over: |_| false,
+            names: |rows| rows.polls.values().flat_map(|poll| &poll.authors).map(Named::User).collect(),
             erase: erase_in_segment,
             details: Details::NONE,
         })

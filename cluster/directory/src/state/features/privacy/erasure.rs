@@ -213,6 +213,7 @@ impl State {
         let identity = self.with_entered_addresses(identity.clone(), &records);
         records
             .extend(self.clients_without_owner(&identity, subjects).into_iter().filter(|one| one.meeting == meeting));
+        self.erase_in_segments(&identity, [meeting].into(), &records);
         for record in &records {
             self.anonymise_participant(record, identity.blocked_as(record, pseudonyms));
         }

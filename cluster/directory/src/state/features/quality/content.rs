@@ -2,6 +2,7 @@
 
 use super::append_period;
 use crate::model::Participant;
+use crate::state::archives::segments::people::Named;
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{
     Archiving, Audience, Declaration, Details, Erasure, Expiry, Hold, Limit, SegmentKind, Segments, Split, tables,
@@ -28,11 +29,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
         is_due: |state, past| !is_live(past.series) && state.quality.prefixed(&past.series.id, None).next().is_some(),
         copy: |state, past, rows| rows.quality.copy_prefixed(&state.quality, &past.series.id),
         count: |_| 0,
-        // The limit applies to each participant.
-        is_over: |archived| archived.segments > 1,
+        names: |rows| rows.quality.keys().map(|(_, id)| Named::Participant(*id)).collect(),
         // `add_segment` has left them out.
         erase: |_, _| (),
-        details: Details { add: Some(add_segment), ..Details::NONE },
+        details: Details { add: Some(add_segment), is_cumulative: true, ..Details::NONE },
     }),
     erasure: Erasure { participant: remove, record: remove, ..Erasure::NOTHING },
     index: |_, _| (),

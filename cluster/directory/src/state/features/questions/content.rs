@@ -2,7 +2,6 @@
 
 use uuid::Uuid;
 
-use super::QUESTIONS_CAP;
 use crate::model::{Meeting, Participant, Permission, Question, QuestionId, QuestionStatus};
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{
@@ -31,13 +30,13 @@ pub(crate) const CONTENT: Declaration = Declaration {
         split: Split::ByTime(SegmentKind::Questions),
         is_due: |state, past| past_questions(state, past.series).next().is_some(),
         copy: |state, past, rows| {
-            for one in past_questions(state, past.series) {
-                rows.questions.copy_prefixed(&state.questions, &(one.meeting, one.id));
-                rows.question_votes.copy_prefixed(&state.question_votes, &one.id);
+            for one in past_questions(state, past.series).take_while(|_| past.has_room()) {
+                past.copy(&mut rows.questions, state.questions.prefixed(&(one.meeting, one.id), None));
+                past.copy(&mut rows.question_votes, state.question_votes.prefixed(&one.id, None));
             }
         },
         count: |rows| rows.questions.len(),
-        is_over: |archived| archived.entries > QUESTIONS_CAP * archived.allowance,
+        names: |_| Vec::new(),
         erase: |state, missed| missed.participant.iter().for_each(|one| erase(state, one)),
         details: Details::NONE,
     }),

@@ -20,7 +20,7 @@ use crate::state::*;
 
 /// The bytes that are charged for a row in addition to its key and value. They stand for its entries in the table and
 /// in the indexes, so that many small rows are not cheaper than a few large ones.
-const ROW_BYTES: u64 = 256;
+pub(crate) const ROW_BYTES: u64 = 256;
 
 /// The counters, and what is needed to update them. Empty values are omitted, so that equal rows give equal ledgers.
 #[derive(Debug, Clone, PartialEq, Default)]
@@ -107,7 +107,7 @@ macro_rules! counted_tables {
 for_each_table!(counted_tables);
 
 /// The bytes that are charged for a row.
-fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
+pub(crate) fn row_bytes<K: SortKey, V: Layout>(key: &K, value: &V) -> u64 {
     ROW_BYTES + (KeyWriter::of(key).bytes().len() + measure(value).0) as u64
 }
 

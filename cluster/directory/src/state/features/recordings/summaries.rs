@@ -9,6 +9,7 @@ use crate::format::{enum_layout, struct_layout};
 use crate::model::{
     Author, MeetingId, Participant, ParticipantId, PointKind, Recording, RecordingId, Summary, SummaryPoint,
 };
+use crate::state::archives::segments::people::Named;
 use crate::state::content::{
     Archiving, Audience, Declaration, Details, Erasure, Expiry, Hold, Limit, SegmentKind, Segments, Split, tables,
 };
@@ -158,10 +159,10 @@ pub(crate) const CONTENT: Declaration = Declaration {
         is_due: |state, past| state.summaries.prefixed(&past.series.id, None).any(|(_, one)| one.revision < past.end),
         copy: |state, past, rows| {
             let old = state.summaries.prefixed(&past.series.id, None).filter(|(_, one)| one.revision < past.end);
-            rows.summaries = old.map(|(key, one)| (*key, Arc::clone(one))).collect();
+            past.copy(&mut rows.summaries, old.take_while(|_| past.has_room()));
         },
         count: |rows| rows.summaries.len(),
-        is_over: |_| false,
+        names: |rows| rows.summaries.values().flat_map(|one| &one.speakers).copied().map(Named::Participant).collect(),
         erase: |state, missed| missed.participant.iter().for_each(|one| state.discard_summaries_of(one)),
         details: Details { is_needed: State::has_expired_recording, ..Details::NONE },
     }),

@@ -42,7 +42,7 @@ pub(crate) const CONTENT: Declaration = Declaration {
             }
         },
         count: |rows| rows.whiteboard_elements.values().map(|element| element.content.len()).sum(),
-        is_over: |_| false,
+        names: |_| Vec::new(),
         erase: |state, missed| missed.participant.iter().for_each(|one| state.delete_drawings_of(one.meeting, one.id)),
         details: Details::NONE,
     }),

@@ -1,7 +1,7 @@
-//! Keeps the chat within its limits; see [`crate::state::eviction`].
+//! Keeps the chat within its limits, which apply separately to public messages, private messages and messages with files.
 //!
-//! The limits apply separately to public messages, private messages and messages with files. A message with files is
-//! evicted only by a newer message from the same sender.
+//! Before cluster version 7, a full list [evicts](crate::state::eviction). A message with files is then evicted only by a
+//! newer message from the same sender.
 
 use super::{BYTES_CAP, ChatSize, MESSAGES_CAP, text_size};
 use crate::model::{MeetingId, Message};
@@ -53,7 +53,7 @@ impl State {
         self.index.shares.remove(share);
     }
 
-    /// Rejects a new or lengthened message if eviction can't make room for it.
+    /// Rejects a new or lengthened message if there is no room for it.
     pub(super) fn check_room_for_message(&self, meeting: MeetingId, message: &Message) -> Result<(), Rejection> {
         let total = |list| self.index.shares.total(&(meeting, list));
         if self.is_held(meeting, message) {
@@ -66,7 +66,13 @@ impl State {
             return if is_over(held, HELD_FACTOR) { Err(RecordingRejection::Held.into()) } else { Ok(()) };
         }
         // Always accept files without text, so that one participant can't block file sharing for others.
-        let has_both = self.evicts_fairly() && !message.files.is_empty() && !message.text.is_empty();
+        if !message.files.is_empty() && message.text.is_empty() {
+            return Ok(());
+        }
+        let (writer, allowance) = (self.writer(meeting, Some(message.participant)), self.allowance(meeting));
+        let capacity = Size { count: allowance * MESSAGES_CAP, bytes: allowance * BYTES_CAP };
+        self.check_capacity(meeting, &[list_of(message)], writer, capacity)?;
+        let has_both = self.evicts_fairly() && self.evicts_content() && !message.files.is_empty();
         if has_both && total(WITH_FILES).bytes > FILE_MESSAGES_BYTES_MAX {
             return Err(Rejection::MeetingStorageFull { limit: FILE_MESSAGES_BYTES_MAX as u64 });
         }
@@ -75,7 +81,9 @@ impl State {
 
     /// After a message was added or edited, evicts messages until its list is within the limits.
     pub(super) fn trim_messages(&mut self, meeting: MeetingId, written: &Message) {
-        while let Some(sequence) = self.surplus_message(meeting, written) {
+        while self.evicts_content()
+            && let Some(sequence) = self.surplus_message(meeting, written)
+        {
             self.remove_message(meeting, sequence);
         }
     }
@@ -83,7 +91,8 @@ impl State {
     /// After a segment was restored, evicts messages without files until their lists are within the limits.
     pub(super) fn trim_chat(&mut self, meeting: MeetingId) {
         for list in [PUBLIC, PRIVATE].map(|list| (meeting, list)) {
-            while is_over(self.index.shares.total(&list), self.allowance(meeting))
+            while self.evicts_content()
+                && is_over(self.index.shares.total(&list), self.allowance(meeting))
                 && let Some(sequence) = self.index.shares.victim(&list).and_then(|one| u64::try_from(one.entry).ok())
             {
                 self.remove_message(meeting, sequence);

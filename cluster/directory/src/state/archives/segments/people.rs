@@ -1,0 +1,74 @@
+//! Whom a segment names, so that an erasure restores only the segments that it changes.
+//!
+//! A person is stored as a hash of 32 bits, so these functions must never change. A collision only restores a segment in vain.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::Segment;
+use crate::model::{MeetingId, ObjectId, ParticipantId, UserId};
+use crate::state::archives::content::Content;
+use crate::state::content::archiving::all_segments;
+use crate::state::content::declarations;
+use crate::state::{ArchiveCommand, ArchiveObject, State};
+
+/// The maximum number of people in the list of a segment, which must fit into its row. One with more has no list.
+const PEOPLE_MAX: usize = 5_000;
+
+/// How content names a person.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Named<'a> {
+    Participant(ParticipantId),
+    User(&'a UserId),
+}
+
+impl Named<'_> {
+    fn hash(self) -> u32 {
+        match self {
+            Self::Participant(id) => crc32fast::hash(id.uuid().as_bytes()),
+            Self::User(user) => crc32fast::hash(user.as_str().as_bytes()),
+        }
+    }
+}
+
+impl Segment {
+    pub(super) fn may_name(&self, person: Named<'_>) -> bool {
+        self.people.as_ref().is_none_or(|people| people.binary_search(&person.hash()).is_ok())
+    }
+}
+
+/// The sorted list of the people in the rows of a segment.
+pub(super) fn people_in(rows: &State) -> Option<Arc<[u32]>> {
+    let mut people = BTreeSet::new();
+    let mut add = |person: Named<'_>| _ = people.insert(person.hash());
+    for kind in declarations() {
+        (kind.tables.references)(rows, &mut |(_, who, _)| add(Named::Participant(who)));
+    }
+    all_segments().flat_map(|segments| (segments.names)(rows)).for_each(add);
+    (people.len() <= PEOPLE_MAX).then(|| people.into_iter().collect())
+}
+
+impl ArchiveCommand {
+    /// The command that gives a segment its list of people. `None` if it names too many.
+    #[must_use]
+    pub fn list_people(segment: &ArchiveObject, Content(rows): &Content) -> Option<Self> {
+        let (meeting, sealed, source) = (segment.meeting, segment.sealed, segment.object.id);
+        Some(Self::ListPeople { meeting, sealed, source, people: people_in(rows)? })
+    }
+}
+
+impl State {
+    /// Whether an archive is a segment that has no list of people, and could get one.
+    #[must_use]
+    pub fn lacks_people(&self, archive: &ArchiveObject) -> bool {
+        let segment = self.segments.get(&(archive.meeting, archive.sealed));
+        self.bounds_segments() && segment.is_some_and(|segment| segment.people.is_none())
+    }
+
+    pub(crate) fn list_people(&mut self, key: (MeetingId, u64), source: ObjectId, people: &Arc<[u32]>) {
+        if let Some(segment) = self.segment_with(key, source).cloned() {
+            self.segments.insert(key, Segment { people: Some(Arc::clone(people)), ..segment });
+            self.finish_segment_erasures(key.0);
+        }
+    }
+}
