@@ -58,8 +58,6 @@ export interface Routes {
   "DELETE api/me/calendar": null;
   "GET api/me/calendar": CalendarFeed;
   "POST api/me/calendar": CreatedCalendarFeed;
-  "POST api/me/emails/confirm": null;
-  "POST api/me/emails/request": null;
   "GET api/me/export": PersonalData;
   "DELETE api/me/room": null;
   "POST api/me/room": PersonalRoom;
@@ -256,7 +254,6 @@ export interface Routes {
   "GET api/usage/meetings": MeetingUsage[] & { next_cursor?: string };
   "GET api/usage/users": UserUsage[] & { next_cursor?: string };
   "GET api/users": TenantUsers & { next_cursor?: string };
-  "POST api/users/{}/confirm": null;
   "POST api/users/{}/disable": Revocations;
   "POST api/users/{}/enable": null;
   "POST api/users/{}/link": LinkedUser;
@@ -349,10 +346,11 @@ export interface ApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
-  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  /** Present for a `bigbluebutton` platform: whether a `userID` lets its user skip the waiting room. */
   trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
@@ -592,10 +590,11 @@ export interface CreatedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
-  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  /** Present for a `bigbluebutton` platform: whether a `userID` lets its user skip the waiting room. */
   trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
@@ -659,8 +658,6 @@ export interface CurrentUser {
   sends_mail: boolean;
   /** The IANA time zone in which times are shown; `null` follows the browser. */
   timezone: string | null;
-  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
-  unconfirmed_emails?: string[];
   user_id: string;
   user_type: string | null;
 }
@@ -1318,10 +1315,11 @@ export interface ListedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
+  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
-  /** Present, and false, if a `userID` from this platform does not let its user skip the waiting room. */
+  /** Present for a `bigbluebutton` platform: whether a `userID` lets its user skip the waiting room. */
   trust_user_ids?: boolean;
   /** The user that the key acts as. */
   user_id: string;
@@ -3367,10 +3365,6 @@ export interface TenantUser {
   linked_user_ids?: string[];
   name: string;
   sign_in: SignInMethod;
-  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
-  unconfirmed_emails?: string[];
-  /** The name in a sign-in that was refused, because the user's id may have passed to another person. */
-  unconfirmed_name?: string;
   /** Present if nobody is known to vouch for the name. */
   unverified?: boolean;
   user_id: string;
