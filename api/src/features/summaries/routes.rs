@@ -52,7 +52,8 @@ async fn read(
 
 fn view(views @ &ViewBuilder { app, state, watcher, .. }: &ViewBuilder<'_>, recording: &Recording) -> RecordingSummary {
     let is_host = watcher.sees_all(state, recording.meeting);
-    let hidden = if is_host { Vec::new() } else { recording.all_cuts() };
+    // Summaries of Plenary 0.6 can have points from a pause.
+    let hidden: Vec<_> = recording.paused().chain(if is_host { Vec::new() } else { recording.all_cuts() }).collect();
     let summary = state.summary(recording).filter(|summary| is_host || summary.is_released);
     let can_create = is_host && app.settings.summarises;
     RecordingSummary {

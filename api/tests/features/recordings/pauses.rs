@@ -16,6 +16,7 @@ use super::{Scene, id_in};
 use crate::support::World;
 use crate::support::recorder::Recorder;
 use crate::support::socket::{Client, LiveServer};
+use crate::support::text_jobs::TextJobs;
 
 /// A class with live captions and a running recording, on a clock that the test sets. Bob speaks.
 struct Class {
@@ -133,7 +134,12 @@ impl Class {
         let details = self.scene.get(user, "GET", &path, Value::Null).await;
         let files = details["files"].as_array().expect("files").iter();
         let files = files.map(|file| format!("{path}/files/{}", id_in(&file["name"])));
-        let others = [format!("{path}/transcript"), format!("{path}/subtitles"), "recordings/search?q=e".to_owned()];
+        let others = [
+            format!("{path}/transcript"),
+            format!("{path}/subtitles"),
+            format!("{path}/summary"),
+            "recordings/search?q=e".to_owned(),
+        ];
         let mut all = details.to_string();
         for path in files.chain(others) {
             let answer = self.scene.ask(user, "GET", &path, Value::Null).await;
@@ -180,7 +186,11 @@ async fn live_captions_and_other_texts_across_a_pause_stay_out_of_the_recording(
     class.post(16, "chat", json!({"message": "Goodbye"})).await;
 
     assert_eq!(class.finish().await, ["Welcome", "Welcome", "Farewell", "Farewell", "Thanks"]);
-    class.assert_has_only(&["Welcome", "Agenda", "Farewell", "Thanks", "Goodbye"]).await;
+    let Scene { open, meeting, .. } = &class.scene;
+    let jobs = TextJobs { world: &open.world, meeting, recording: &class.id, speaker: &class.bobs };
+    jobs.summarise(&[("Greetings", 2_000), ("Secret point of an earlier release", 7_000)]).await;
+    class.scene.get("host", "PATCH", &format!("recordings/{}/summary", class.id), json!({"released": true})).await;
+    class.assert_has_only(&["Welcome", "Agenda", "Farewell", "Thanks", "Goodbye", "Greetings"]).await;
     assert!(
         class.scene.captions("bob").await.contains("Secret in the pause"),
         "he was there, and the captions were on"
