@@ -657,7 +657,7 @@ async fn proof_of_consent_outlasts_the_meeting() {
 
 #[tokio::test]
 async fn a_shown_whiteboard_is_a_file_with_what_people_who_agreed_have_drawn() {
-    let mut scene = Scene::new().await;
+    let mut scene = Scene::with(json!({"recording_access": "tracks"})).await;
     let (mut bob, bobs) = scene.join("bob").await;
     let id = scene.get("host", "POST", "whiteboards", json!({"name": "Plan", "shown": true})).await["id"].clone();
     let recording = scene.start().await;

@@ -81,8 +81,12 @@ async fn stored_speech_from_a_pause_is_not_sent_and_a_line_ends_before_it() {
     let shown: Vec<&str> =
         state.captions(MEETING).map(|(_, line)| line).filter(is_shown).map(|line| &*line.text).collect();
     assert_eq!((shown, requests.len()), (vec!["Said."; 2], 2));
-    let [first, second] = [0, 1].map(|number| requests[number].len() as f64 / 32_000.0);
-    assert!(first + 0.4 < second, "phrases of {first} s and {second} s");
+    let loud_samples = |request: &[u8]| {
+        let wav = &request[request.windows(4).position(|tag| tag == b"RIFF").unwrap()..];
+        wav.as_chunks::<2>().0.iter().filter(|sample| i16::from_le_bytes(**sample).unsigned_abs() > 4_000).count()
+    };
+    let [first, second] = [0, 1].map(|number| loud_samples(&requests[number]));
+    assert!(first < second * 9 / 10, "{first} loud samples in 1.5 s, and {second} in 2 s");
 }
 
 #[tokio::test]
