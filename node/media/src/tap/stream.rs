@@ -158,8 +158,10 @@ impl TapStream {
         }
         // A tap selects a source when its owner has consented, so it must not get what was captured before. A frame that
         // is requested with the selection can already be in the encoder, and is kept.
+        // The lag is rounded down. Late speech needs no new keyframe, so it can afford to wait for another step.
+        let rounding = if packet.codec.is_audio() && packet.lag > Lag::NONE { Lag::STEP } else { Duration::ZERO };
         let is_earlier =
-            now < self.selected_at + packet.lag.duration() || packet.capture + Lag::STEP < self.selected_at;
+            now < self.selected_at + packet.lag.duration() + rounding || packet.capture + Lag::STEP < self.selected_at;
         if !packet.keyframe || is_earlier {
             return TapOutcome::NeedsKeyframe;
         }
