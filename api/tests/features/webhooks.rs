@@ -163,8 +163,9 @@ async fn events_about_a_recording_have_its_record_without_links_until_it_is_dele
     };
 
     let sent = latest().await;
-    // Links and shares depend on who asks.
-    recording.as_object_mut().unwrap().retain(|field, _| !field.ends_with("url") && !field.ends_with("share"));
+    // Links, shares and levels of access depend on who asks.
+    let is_personal = |field: &str| ["url", "share", "access"].iter().any(|end| field.ends_with(end));
+    recording.as_object_mut().unwrap().retain(|field, _| !is_personal(field));
     // The duration depends on the clock, so copy the actual value.
     recording["duration_seconds"] = json!(sent["data"]["recording"]["duration_seconds"].as_u64().unwrap());
     let expected = json!({"meeting_id": id, "recording_id": recording["id"], "recording": recording});

@@ -380,7 +380,11 @@ mod tests {
 
     #[test]
     fn a_lock_on_the_loosest_value_is_not_reported() {
-        let policy = Policy { locked: LockableSetting::ALL.into(), ..Preset::Open.policy() };
+        let policy = Policy {
+            locked: LockableSetting::ALL.into(),
+            meeting_defaults: MeetingDefaults::default(),
+            ..Preset::Open.policy()
+        };
         assert_eq!(policy.for_role(None).locked, BTreeSet::new());
     }
 }
