@@ -156,7 +156,7 @@ async function settle({ bo, boId, cy, leaks }) {
   leaks.push(...leaks.splice(0).filter((leak) => leak !== 'hand'));
 }
 
-async function typeThrough(browser, press) {
+async function typeThrough(browser, typeOn) {
   let seed = SEED;
   const random = (limit) => Math.floor(((seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647) * limit);
   const sentence = () => Array.from({ length: 6 + random(4) }, () => WORDS[random(WORDS.length)]).join(' ');
@@ -169,7 +169,7 @@ async function typeThrough(browser, press) {
     const typed = [];
     const type = async (text) => {
       typed.push(text);
-      for (const key of field.isPrivate ? text.toUpperCase() : text) await press(bo, key === '\n' ? 'Enter' : key);
+      await typeOn(bo.keyboard, field.isPrivate ? text.toUpperCase() : text);
     };
     const text = `${sentence()} ${sentence()}\n`;
     const cut = 1 + random(12);
@@ -191,12 +191,14 @@ async function typeThrough(browser, press) {
 }
 
 test('typing turns nothing on in Chromium', { timeout: 900_000 }, async () => {
-  // Playwright's `press` releases a key only once the page has answered. On a busy machine, that would be a held key.
-  await typeThrough(shared.browser, ({ keyboard }, key) => Promise.all([keyboard.down(key), keyboard.up(key)]));
+  // Playwright's `type` releases a key only once the page has answered. On a busy machine, that would be a held key.
+  await typeThrough(shared.browser, async (keyboard, text) => {
+    for (const key of text) await Promise.all([keyboard.down(key), keyboard.up(key)]);
+  });
 });
 
 test('typing turns nothing on in Firefox', { timeout: 900_000 }, async (t) => {
   const firefox = await launchFirefox();
   t.after(() => firefox.close());
-  await typeThrough(firefox, ({ keyboard }, key) => keyboard.press(key));
+  await typeThrough(firefox, (keyboard, text) => keyboard.type(text));
 });
