@@ -1,7 +1,7 @@
 <script lang="ts">
   // The page before a call: the user checks camera and microphone, and enters a name. It is also the waiting room.
   import type { Api, MeetingPreview, PlenaryError } from '@plenary/client';
-  import { onMount, tick, untrack } from 'svelte';
+  import { onDestroy, onMount, tick, untrack } from 'svelte';
 
   import type { Call } from '../call/call.svelte';
   import Preview from '../call/devices/Preview.svelte';
@@ -27,7 +27,6 @@
   import Logo from '../ui/brand/Logo.svelte';
   import { CHORDS } from '../ui/key-names';
   import Message from '../ui/Message.svelte';
-  import { useShortcuts } from '../ui/shortcuts';
   import WaitingToJoin from './WaitingToJoin.svelte';
 
   interface Props {
@@ -240,7 +239,10 @@
     { keys: [CHORDS.microphone], label: text.shortcuts.toggleMic, run: toggleMic },
     { keys: [CHORDS.camera], label: text.shortcuts.toggleCamera, run: toggleCamera },
   ];
-  onMount(() => useShortcuts(() => (isResuming || isOffStage ? [] : shortcuts)));
+  // The first load has no room for this code. If it fails to load, so does the call's, which is reported.
+  const code = import('../ui/shortcuts').catch(() => undefined);
+  const stop = code.then((loaded) => loaded?.useShortcuts(() => (isResuming || isOffStage ? [] : shortcuts)));
+  onDestroy(() => void stop.then((run) => run?.()));
 </script>
 
 <svelte:head>

@@ -1,6 +1,5 @@
 // How shortcuts are named to the user.
 import { text } from '../text';
-import { isMac, isSingleKey } from './shortcuts';
 import { singleKeys } from './single-keys.svelte';
 
 /**
@@ -21,9 +20,11 @@ export const CHORDS = {
 /** In browse mode, screen readers take single keys for themselves, so the chat, people and activities have a chord too. */
 export const CHORD_OF: Partial<Record<string, string>> = { C: 'Ctrl+Shift+2', P: 'Ctrl+Shift+3', A: 'Ctrl+Shift+4' };
 
+export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent);
+
 const usesCommand = (key: string): boolean => isMac() && !key.includes('Shift+');
 
-export const works = (key: string): boolean => singleKeys.isOn || !isSingleKey(key);
+export const works = (key: string): boolean => singleKeys.isOn || /Ctrl|F6|Page/u.test(key);
 
 export const nameOf = (key: string): string => text.shortcuts.key(key, usesCommand(key));
 

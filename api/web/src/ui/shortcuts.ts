@@ -2,6 +2,7 @@
 //
 // Text that misses its field arrives here as single keys, and nothing can tell it from shortcuts. So a single key may
 // only change the user's own view. Whatever others see or hear needs a chord, or a key that is held.
+import { isMac } from './key-names';
 import { singleKeys } from './single-keys.svelte';
 import { ignoreStrayPresses, isCharacter, markNextFocus, takesPress } from './stray-focus';
 
@@ -23,10 +24,6 @@ export interface ShortcutGroup {
   title: string;
   shortcuts: readonly Shortcut[];
 }
-
-export const isMac = (): boolean => /Mac|iPhone|iPad/u.test(navigator.userAgent);
-
-export const isSingleKey = (key: string): boolean => !/Ctrl|F6|Page/u.test(key);
 
 /** The usual delay before a key repeats, so nobody holds a key this long while typing. */
 const HOLD_MS = 500;

@@ -1,7 +1,7 @@
 <script lang="ts">
   // The editor's toolbar. It is one stop for Tab, and the arrow keys move within it.
   import { logicalKey } from '../../../ui/direction';
-  import { isMac } from '../../../ui/shortcuts';
+  import { isMac } from '../../../ui/key-names';
   import { editorTexts } from './texts.svelte';
   import { isHistory, type Tool, TOOLS, type ToolStates } from './tools';
 
