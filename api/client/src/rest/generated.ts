@@ -58,6 +58,8 @@ export interface Routes {
   "DELETE api/me/calendar": null;
   "GET api/me/calendar": CalendarFeed;
   "POST api/me/calendar": CreatedCalendarFeed;
+  "POST api/me/emails/confirm": null;
+  "POST api/me/emails/request": null;
   "GET api/me/export": PersonalData;
   "DELETE api/me/room": null;
   "POST api/me/room": PersonalRoom;
@@ -254,6 +256,7 @@ export interface Routes {
   "GET api/usage/meetings": MeetingUsage[] & { next_cursor?: string };
   "GET api/usage/users": UserUsage[] & { next_cursor?: string };
   "GET api/users": TenantUsers & { next_cursor?: string };
+  "POST api/users/{}/confirm": null;
   "POST api/users/{}/disable": Revocations;
   "POST api/users/{}/enable": null;
   "POST api/users/{}/link": LinkedUser;
@@ -658,6 +661,8 @@ export interface CurrentUser {
   sends_mail: boolean;
   /** The IANA time zone in which times are shown; `null` follows the browser. */
   timezone: string | null;
+  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
+  unconfirmed_emails?: string[];
   user_id: string;
   user_type: string | null;
 }
@@ -733,7 +738,7 @@ export interface EmailContent {
 
 export type EmailStatus = 'waiting' | 'sent' | 'failed';
 
-export type EmailType = 'invitation' | 'account_invitation' | 'reminder' | 'change' | 'cancellation' | 'password_reset' | 'webhook' | 'confirmation';
+export type EmailType = 'invitation' | 'account_invitation' | 'reminder' | 'change' | 'cancellation' | 'password_reset' | 'webhook' | 'confirmation' | 'address_confirmation';
 
 export interface Embedding {
   origins: string[];
@@ -1940,7 +1945,7 @@ export interface OutboxEntry {
   explanation: string;
   id: string;
   last_attempt_at: string | null;
-  /** The email's content; `null` if its meeting or webhook no longer exists. */
+  /** The email's content, without personal links and telephone codes; `null` if its meeting or webhook no longer exists. */
   mail: EmailContent | null;
   /** The meeting that the email is about; `null` for other emails. */
   meeting_id: string | null;
@@ -2371,6 +2376,8 @@ export interface Profile {
   issuer: string | null;
   language: string | null;
   timezone: string | null;
+  /** The addresses from that provider that are not confirmed. Absent if there are none. */
+  unconfirmed_emails?: string[];
 }
 
 /** Where a problem arose.  - `uplink`: The participant's device, or their network towards the node. - `downlink`: The participant's network from the node. - `network`: The participant's network, in an unknown direction. - `sender`: The device, network or node of another participant. - `node`: The participant's node, which was overloaded. - `relay`: The links between nodes. */
@@ -3365,6 +3372,10 @@ export interface TenantUser {
   linked_user_ids?: string[];
   name: string;
   sign_in: SignInMethod;
+  /** The addresses from SAML or LDAP that open no invitation until they are confirmed. Absent if there are none. */
+  unconfirmed_emails?: string[];
+  /** The name in a sign-in that was refused, because the user's id may have passed to another person. */
+  unconfirmed_name?: string;
   /** Present if nobody is known to vouch for the name. */
   unverified?: boolean;
   user_id: string;
