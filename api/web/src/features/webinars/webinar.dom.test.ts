@@ -2,6 +2,7 @@ import type { Member } from '@plenary/client';
 import { screen, waitFor, within } from '@testing-library/svelte/pure';
 import { expect, it, vi } from 'vitest';
 
+import { FakeTrack } from '../../../../client/src/testing/fake-track';
 import type { Call } from '../../call/call.svelte';
 import { joinAs, MEETING, push, setMember, setSettings, STARTED_AT } from '../../testing/call';
 import { click, isGone, shows, textsOf, user } from '../../testing/page';
@@ -112,4 +113,19 @@ it.each([
   await user.click(await within(await screen.findByTestId('panel-people')).findByLabelText('Options for Ada'));
   expect(textsOf('action-spotlight')).toHaveLength(stage === 'accepted' ? 1 : 0);
   await answers(request, `action-${action}`);
+});
+
+it("publishes a hidden attendee's camera muted, and unmutes it once the node knows it", async () => {
+  const { devices, meeting } = await joinAs('attendee');
+  await setSettings({ denied: ['see_attendees'] });
+  const [camera, publish] = [new FakeTrack('video').asTrack(), vi.spyOn(meeting, 'publish')];
+  Object.assign(devices.media, { cameraOn: false });
+  vi.spyOn(devices.media, 'setCamera').mockImplementation(async () => {
+    Object.assign(devices.media, { camera, cameraOn: true });
+    await devices.publish();
+  });
+  await devices.chooseCamera(true);
+  expect(publish).toHaveBeenLastCalledWith('camera', camera, { muted: true });
+  meeting['emit']('published', [{ source: 'camera', muted: true }]);
+  expect(publish).toHaveBeenLastCalledWith('camera', camera, { muted: false });
 });
