@@ -67,7 +67,8 @@
   /** Whether to build the call's view ahead of the join. */
   let buildsView = $state(false);
   const call = $derived(loaded?.call);
-  const wasRemoved = $derived(call?.phase === 'ended' && call.close?.code === 'removed');
+  // A page that was offline at the time learns of a removal when it reconnects.
+  const wasRemoved = $derived(call?.phase === 'ended' && ['removed', 'ACCESS_DENIED'].includes(call.close?.code ?? ''));
   let isRemovalChecked = $state(false);
   /** The user is blocked, or may turn out to be. */
   const isShutOut = $derived(entry.isBlocked || (wasRemoved && !isRemovalChecked));
@@ -235,7 +236,7 @@
   <Message title={text.call.youEnded} details={text.call.youEndedHint}>{@render waysOn(call, true)}</Message>
 {:else if call?.phase === 'ended'}
   {@const left = call.close === undefined || call.close.code === 'left'}
-  {@const isOver = call.close?.code === 'meeting_ended'}
+  {@const isOver = call.close?.code === 'meeting_ended' || call.close?.code === 'MEETING_ENDED'}
   {@const [title, details] = left
     ? [text.call.left, wasHost ? text.call.stillRunning : '']
     : isOver
