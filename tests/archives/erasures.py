@@ -27,7 +27,7 @@ from faulty_bucket import FaultyBucket
 from local_cluster.basics import NOT_YET, until
 from local_cluster.node import DIRECT
 from local_cluster.results import scratch_folder
-from series import SETTINGS, create_series, expect
+from series import SETTINGS, expect
 from visit import Node, bootstrap, cluster, metric
 
 SEED = int(os.environ.get("SEED", "1"))
@@ -46,13 +46,11 @@ def marker(user: str) -> str:
 def hold_class(node: Node, number: int) -> tuple[str, str]:
     """Each student writes a message with a file. Returns the path of the last file, and the student who stays."""
     teacher = node.token("teacher")
-    if number % 2:
-        path = create_series(node)
-        node.call("POST", f"{path}/start", teacher)
-    else:
-        new = {"meeting_name": "Lesson", "meeting_type": "instant"}
-        path = f"/api/meeting/{node.call('POST', '/api/meeting', teacher, new)['data']['id']}"
     users = [f"student-{number}-{seat}" for seat in range(ERASED_PER_CLASS)] + [f"stays-{number}"]
+    series = {"meeting_start_time": "2040-01-02T09:00:00Z", "recurrence": {"rrule": "FREQ=WEEKLY", "timezone": "UTC"}}
+    new = {"meeting_name": "Lesson", "participants": users, **(series if number % 2 else {"meeting_type": "instant"})}
+    path = f"/api/meeting/{node.call('POST', '/api/meeting', teacher, new)['data']['id']}"
+    node.call("POST", f"{path}/start", teacher)
     for user in users:
         token = node.token(user)
         joined = node.call("POST", f"{path}/join", token, {})["data"]

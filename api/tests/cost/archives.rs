@@ -12,7 +12,9 @@ use plenary_directory::directory::Directory;
 use plenary_directory::model::{
     Device, MeetingId, MeetingType, ParticipantId, Role, RoomId, Slide, StorageQuota, UserId, WhiteboardId,
 };
-use plenary_directory::state::{Command, NewMeeting, NewSlide, PlatformCommand, RowError, State, WhiteboardCommand};
+use plenary_directory::state::{
+    Command, NewMeeting, NewSlide, ObjectCommand, PlatformCommand, RowError, State, WhiteboardCommand,
+};
 use uuid::Uuid;
 
 use super::propose;
@@ -80,6 +82,15 @@ async fn hold(world: &World, meeting: MeetingId, group: usize, people: usize, pa
     }
     propose(world, Command::EndMeeting { meeting }).await;
     world.archive().await;
+    finish_deletions(world).await;
+}
+
+/// Works off the queue of deletions, as a node does within seconds.
+async fn finish_deletions(world: &World) {
+    let state = world.directory.read_local();
+    let (node, revision) = (world.directory.status().node, state.revision());
+    propose(world, Command::Object(ObjectCommand::FinishDiskDeletions { node, revision })).await;
+    propose(world, Command::Object(ObjectCommand::FinishBucketDeletions(state.bucket_deletions().collect()))).await;
 }
 
 /// The bytes for each further class, when `hold` is called with the number of a group.

@@ -223,6 +223,8 @@ impl Scenario {
         self.run(Command::DeleteMeeting { meeting: MEETING });
         // The reports to webhooks belong to the tenant, and the count of emails to their sender.
         self.before.extend(["deliveries", "mail_counts"]);
+        // No node works off the deletions here, and they have only the ids of objects.
+        self.before.extend(["bucket_deletions", "disk_deletions", "upload_marks"]);
         let left: Vec<&str> = filled(&self.log.state).difference(&self.before).copied().collect();
         assert_eq!(left, [""; 0], "these tables outlast the meeting");
         self.used
