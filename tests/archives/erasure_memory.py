@@ -162,7 +162,9 @@ def paused(node: Node) -> None:
 
         restart(node, node.binary, settings)
         node.until_ready()
-        until("no object has the address", lambda: not any(b"pupil@" in one for one in list(bucket.objects.values())), 120)
+        until(
+            "no object has the address", lambda: not any(b"pupil@" in one for one in list(bucket.objects.values())), 120
+        )
         until("the classes are archived again", lambda: metric(node, "meetings_archived") == CLASSES, 60)
         print(f"an erasure in {CLASSES} classes waited for the bucket and for memory")
 
