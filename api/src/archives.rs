@@ -69,10 +69,14 @@ pub enum SealError {
 }
 
 impl SealError {
-    /// Whether the storage is at fault, so that other meetings can't be archived either.
+    /// Whether the storage takes no writes, so that other meetings can't be archived either. A file that can't be read
+    /// concerns only its own meeting.
     #[must_use]
     pub fn is_outage(&self) -> bool {
-        matches!(self, Self::Storage(error) if !is_permanent(&error.to_string()))
+        match self {
+            Self::Storage(StorageError::Full(cause) | StorageError::Unavailable(cause)) => !is_permanent(cause),
+            Self::Storage(StorageError::Interrupted(_)) | Self::Directory(_) => false,
+        }
     }
 }
 

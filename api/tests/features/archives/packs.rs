@@ -183,6 +183,18 @@ async fn a_deletion_and_an_erasure_take_their_bytes_out_of_the_storage() {
 }
 
 #[tokio::test]
+async fn a_lost_pack_is_no_outage_that_would_pause_the_erasures_in_other_meetings() {
+    let class = Class::held(World::new(), Value::Null).await;
+    assert!(class.archive().await);
+    assert_eq!(class.ask("DELETE", &class.file(1)).await.status, StatusCode::OK);
+    class.world.storage.lose_all();
+    let (archives, now) = (class.archives(), class.world.directory.read_local().now());
+    assert!(!archives.archive(class.meeting(), now).await.unwrap_err().is_outage());
+    class.world.storage.is_full.store(true, Ordering::Relaxed);
+    assert!(archives.archive(class.meeting(), now).await.unwrap_err().is_outage());
+}
+
+#[tokio::test]
 async fn a_lost_file_keeps_its_record_and_the_others_are_packed() {
     let class = Class::held(World::new(), Value::Null).await;
     let lost = class.world.directory.read_local().object(class.meeting(), class.files[1].parse().unwrap()).unwrap().id;

@@ -3,7 +3,7 @@
 use super::super::{ARCHIVE_BYTES_MAX, SEGMENT_BYTES};
 use super::*;
 use crate::model::MeetingStatus;
-use crate::state::{SegmentKind, Selection, SplitPlan, Splitter};
+use crate::state::{CaptionWriter, MeetingPatch, SegmentKind, Selection, SplitPlan, Splitter};
 
 /// The size of each message and of each document of notes.
 const TEXT_BYTES: usize = 6_000;
@@ -98,7 +98,8 @@ fn segments_have_a_size_limit_and_an_erasure_needs_only_those_that_name_the_pers
 #[test]
 fn the_erasure_of_an_invitee_who_never_came_needs_no_segment() {
     let mut class = Class::large(7);
-    class.log.run(join(1, 4, Some("dan"), Role::Attendee));
+    let patch = Arc::new(MeetingPatch { invited: Some(vec!["dan".to_owned()]), ..MeetingPatch::default() });
+    assert_eq!(class.log.run(Command::UpdateMeeting { meeting: SERIES, patch, expected: None }), Applied::Done);
     class.end();
     assert_eq!(class.log.run(forget("dan")), Applied::Done);
     assert_eq!((class.kinds_due(), class.log.state.deferred_work_count()), (vec![], 0));
@@ -157,6 +158,20 @@ fn a_series_that_version_6_archived_as_a_whole_is_split() {
     assert!(class.catch_up() < 2 * SEGMENT_BYTES);
     class.assert_only_bob_is_erased();
     assert!(!has_text(&class.log.state, "bob"));
+}
+
+#[test]
+fn the_archived_entries_of_a_series_never_close_its_list_and_none_is_dropped() {
+    let mut class = Class::new(7);
+    let ten = || captions::add(1, CaptionWriter::Program, vec![captions::caption(None, "Hello"); 10]);
+    for _ in 0..4 {
+        assert_eq!(class.log.run(ten()), Applied::Done);
+        class.end();
+        class.start();
+    }
+    assert_eq!([class.log.run(ten()), class.log.run(ten())], [Applied::Done, refused(Rejection::ShareOfListUsed)]);
+    class.restore_for(Need::Everything);
+    assert_eq!(class.log.state.caption_count(SERIES), 50);
 }
 
 #[test]
