@@ -93,7 +93,7 @@ async fn nobody_writes_as_another_and_an_edit_that_builds_on_a_lost_one_can_fill
 async fn text_that_an_undo_restores_keeps_its_author() {
     // The long text is cut into several items, and each of the emoji begins with the same code unit.
     for (original, added) in
-        [("Ada's idea".to_owned(), " and mine"), ("long ".repeat(1_000), "!"), ("a😀".to_owned(), "😁")]
+        [("Ada's idea".to_owned(), " and mine"), ("long ".repeat(1_000), "end"), ("a😀".to_owned(), "😁")]
     {
         for waits_until_saved in [true, false] {
             let lesson = Lesson::new(json!({})).await;

@@ -37,7 +37,7 @@ impl State {
     /// request a new transcript of a finished recording.
     pub(crate) fn note_deleted_captions(&mut self, meeting: MeetingId, speaker: Option<ParticipantId>) {
         let is_concerned =
-            |one: &&Recording| speaker.map_or(one.index.is_none(), |who| self.may_have_media_of(one, who));
+            |one: &&Recording| speaker.map_or_else(|| one.index.is_none(), |who| self.may_have_media_of(one, who));
         for recording in self.recordings(meeting).filter(is_concerned).cloned().collect::<Vec<Recording>>() {
             let end_ms = self.now.millis_since(recording.started_at).max(recording.duration_ms);
             self.remove_deleted_lines(&recording, |earlier| speaker.is_none() || earlier == speaker);
