@@ -116,6 +116,16 @@ async fn a_user_id_skips_the_waiting_room_only_if_the_administrator_trusts_it_an
 }
 
 #[tokio::test]
+async fn an_older_cluster_creates_a_trusting_secret_as_one_that_needs_a_decision() {
+    let mut lms = Platform::of_version(6).await;
+    let key = json!({"name": "Rooms", "application": "moodle", "platform": "bigbluebutton", "trust_user_ids": true});
+    lms.use_key("campus_123", key).await;
+    assert_eq!((&lms.key["trust_user_ids"], &lms.key["needs_decision"]), (&json!(false), &json!(true)));
+    // Other keys ignore the field.
+    as_admin(lms.world(), "POST", "keys", json!({"name": "Script", "trust_user_ids": true})).await;
+}
+
+#[tokio::test]
 async fn a_secret_of_version_6_trusts_no_user_id_until_an_administrator_decides() {
     let lms = Platform::new().await;
     let mut key = lms.state().platform_keys().next().unwrap().clone();

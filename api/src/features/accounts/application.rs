@@ -79,7 +79,7 @@ impl Application {
             ("application", "a platform's key needs `application`, such as `moodle`")
         } else if lti.is_some() != (platform == Some(PlatformName::Lti)) {
             ("lti", "send `lti` if, and only if, `platform` is `lti`")
-        } else if trust_user_ids.is_some() && platform != Some(PlatformName::BigBlueButton) {
+        } else if trust_user_ids == Some(false) && platform != Some(PlatformName::BigBlueButton) {
             ("trust_user_ids", "`trust_user_ids` applies only if `platform` is `bigbluebutton`")
         } else if has_lasting_links && platform != Some(PlatformName::BigBlueButton) {
             ("lasting_links", "`lasting_links` applies only if `platform` is `bigbluebutton`")

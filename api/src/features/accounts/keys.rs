@@ -90,6 +90,12 @@ pub(crate) async fn create(
             None => (None, text),
         };
     }
+    // An older cluster can't store these choices, so the key asks for them again after the upgrade.
+    match platform.as_mut().filter(|_| app.directory().read_local().cluster_version() < 7) {
+        Some(Platform::BigBlueButton { trusts_user_ids, .. }) => *trusts_user_ids = false,
+        Some(Platform::Lti(registration)) => registration.has_confirmed_roles = false,
+        None => {}
+    }
     let who = who.map_or_else(|| id.to_string().parse(), Ok).map_err(|_| Problem::internal())?;
     let created_at = Timestamp::default();
     let key = ApiKey {
@@ -116,6 +122,8 @@ pub(crate) async fn create(
     let is_over = expires_at.is_some_and(|end| end <= app.services.clock.now());
     let message = if is_over {
         "Key created, but it can't be used: its `expires_at` is in the past"
+    } else if key.platform.as_ref().is_some_and(Platform::needs_decision) {
+        "Key created. Save it now: it can't be shown again. Whom it trusts needs a decision at cluster version 7"
     } else {
         "Key created. Save it now: it can't be shown again"
     };

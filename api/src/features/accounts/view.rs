@@ -55,7 +55,7 @@ pub(crate) struct ApiKeyView {
     /// Present, and true, if this platform's links to recordings don't expire.
     #[serde(skip_serializing_if = "Option::is_none")]
     lasting_links: Option<bool>,
-    /// Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or
+    /// Present, and true, for a platform's key from before cluster version 7 until an administrator sets `trust_user_ids` or
     /// `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host.
     #[serde(skip_serializing_if = "Option::is_none")]
     needs_decision: Option<bool>,
