@@ -18,6 +18,7 @@ use std::sync::{Arc, OnceLock};
 use aws_lc_rs::digest::{SHA256, digest};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
+use parking_lot::Mutex;
 use plenary_directory::clock::Clock;
 use plenary_directory::model::Timestamp;
 use saml_rs::metadata::generate_sp_metadata;
@@ -68,6 +69,9 @@ const CLOCK_TOLERANCE_MS: i64 = 180_000;
 /// How many of a provider's responses are verified simultaneously. The other CPU cores must stay free for media.
 const CHECKS_AT_ONCE: usize = 2;
 
+/// How long a node relies on its finding that a provider can or can't be asked for persistent ids.
+const VERDICT_LIFETIME_MS: u64 = 10_000;
+
 /// The operator's settings for a provider.
 #[derive(Debug, Clone)]
 pub struct SamlRegistration {
@@ -87,6 +91,8 @@ pub struct SamlProvider {
     service: Arc<Service>,
     users: SamlUsers,
     warnings: WarningLog,
+    /// The time, the cluster version and the result of [`Self::recent_verdict`].
+    verdict: Mutex<Option<(Timestamp, u8, bool)>>,
     /// It refuses nobody, because the budget for request bodies already limits the memory of those who wait.
     checks: Arc<FairQueue>,
 }
@@ -107,7 +113,16 @@ impl SamlProvider {
         let service = Service::new(site.trim_end_matches('/'))
             .map_err(|_| "SAML needs this cluster's public URL: set `http.url` or `tls.domain`")?;
         let checks = FairQueue::new(CHECKS_AT_ONCE, usize::MAX);
-        Ok(Self { id, label, source, service: Arc::new(service), users, warnings: WarningLog::default(), checks })
+        Ok(Self {
+            id,
+            label,
+            source,
+            service: Arc::new(service),
+            users,
+            warnings: WarningLog::default(),
+            verdict: Mutex::new(None),
+            checks,
+        })
     }
 
     /// The name under which the provider owns its users' ids. Its entity id would be unknown whenever it is down.
@@ -164,11 +179,25 @@ impl SamlProvider {
             NameIdPolicy::Automatic => {
                 // Nodes of version 6 ask only Keycloak, and all nodes must give a user the same id.
                 let is_asked = cluster_version >= 7 || self.metadata(now).await?.is_keycloak;
-                is_asked && self.users.may_use_name_id() && keeps_ids()
+                is_asked && self.users.may_use_name_id() && self.recent_verdict(now, cluster_version, keeps_ids)
             }
             NameIdPolicy::Persistent => true,
             NameIdPolicy::Any => false,
         })
+    }
+
+    /// `keeps_ids` visits all users, and anybody can start a sign-in, so its result is reused.
+    fn recent_verdict(&self, now: Timestamp, cluster_version: u8, keeps_ids: impl FnOnce() -> bool) -> bool {
+        let mut last = self.verdict.lock();
+        if let Some((at, version, verdict)) = *last
+            && version == cluster_version
+            && now.millis_since(at) < VERDICT_LIFETIME_MS
+        {
+            return verdict;
+        }
+        let verdict = keeps_ids();
+        *last = Some((now, cluster_version, verdict));
+        verdict
     }
 
     /// Returns the URL to which the browser must go, and the values that [`Self::finish`] needs. The `RelayState`

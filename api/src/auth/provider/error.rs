@@ -90,7 +90,8 @@ pub(crate) enum SignInError {
     ClosedId,
     #[error(
         "your user id at the provider belonged to somebody with another name and address: ask your administrator to \
-         confirm your name under Admin › Users, or to erase the former user"
+         confirm your name under Admin › Users, or to erase the former user. Confirming works once all nodes are \
+         upgraded"
     )]
     Held(Box<User>),
     #[error("{0}")]

@@ -63,7 +63,8 @@ pub(super) fn admit(
     let unconfirmed_emails = if is_vetted { vetting::withhold_addresses(app, state, &mut user) } else { Vec::new() };
     if !unconfirmed_emails.is_empty() {
         let message = "an address has changed, or somebody else has it, so it counts only once it is confirmed by email \
-            or under Admin › Users. If users can't edit their address at the provider, set `trust_emails = true`";
+            or under Admin › Users, which works once all nodes are upgraded. \
+            If users can't edit their address at the provider, set `trust_emails = true`";
         report.inform("email_unconfirmed", message);
     }
     Ok(Admitted { user, unconfirmed_emails })

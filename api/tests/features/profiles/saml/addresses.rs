@@ -82,6 +82,8 @@ async fn a_user_with_the_role_of_a_guest_keeps_their_first_address_too() {
         let sent = [("mail", address), ("role", "guest")];
         let me = sign_in(&world, |asked| provider.key.sign_assertion(&asked.response_with(0, &sent))).await;
         assert_eq!(json!([me[2], me[3]]), json!([expected, "guest"]));
+        let found = as_admin(&world, "GET", "people?q=eve", Value::Null).await;
+        assert_eq!(found["total_found"], 0, "members don't find a guest");
     }
 }
 
@@ -180,9 +182,13 @@ async fn after_the_upgrade_users_keep_their_address_unless_they_share_it() {
     for (id, address) in users.into_iter().chain([("cyd", "cyd@example.org")]) {
         school.sign_in(id, &[address]).await;
     }
+    let second = ["aaa@example.org", "ada@example.org"];
+    let mut earlier = school.sign_in("dan", &second).await;
     school.trust(EmailTrust::default());
     assert!(!school.opens("cyd", &[LAWYER]).await, "also before the upgrade is complete");
     school.world.directory.propose(None, Command::SetClusterVersion { version: 7 }).await.unwrap();
+    assert_eq!(earlier.me(&school.world).await, Value::Null);
+    assert_eq!(school.sign_in("dan", &second).await.me(&school.world).await["unconfirmed_emails"], json!([second[1]]));
     for (id, address) in users {
         assert_eq!(school.opens(id, &[address]).await, id == "ada", "{id}");
     }

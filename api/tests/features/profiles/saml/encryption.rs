@@ -97,7 +97,7 @@ async fn authenticated_ciphertext_is_accepted_and_so_are_plain_assertions() {
     let large = |asked: &Asked| encrypt_content(&key.sign_assertion(&with_groups(&asked.response(), 850)), own);
     assert_eq!(sign_in(&world, large).await, ada());
     let without_name_id = |asked: &Asked| {
-        let xml = asked.response_with(0, &[("uid", "ada")]);
+        let xml = asked.response_with(0, &[("eduPersonTargetedID", "ada")]);
         encrypt_content(&key.sign_assertion(&xml.replace(&element(&xml, "s:NameID"), "")), own)
     };
     assert_eq!(sign_in(&world, without_name_id).await[0], "ada");

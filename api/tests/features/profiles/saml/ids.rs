@@ -110,6 +110,8 @@ async fn a_username_with_another_name_and_address_is_held_until_an_administrator
     configure(&mut world, &provider, "metadata", NameIdPolicy::Automatic);
     let admin = world.token_with("root", "default", Some("admin"));
     let attempt = async |name: &str, address: &str| try_as(&world, &provider, UNSPECIFIED, name, address).await;
+    // A provider without users would be asked for persistent ids.
+    assert_eq!(id_of_tess(&world, &provider, "G-1").await, "tess");
     assert_eq!(attempt("John Smith", "john@example.org").await, "ada-7");
     assert_eq!(attempt("Jane Smith", "jane@example.org").await, "held", "also before the upgrade is complete");
 
@@ -139,6 +141,20 @@ async fn a_username_with_another_name_and_address_is_held_until_an_administrator
     assert_eq!(attempt("Jim Poe", "jim@example.org").await, "held");
     succeed(&world, "DELETE", "people/ada-7", Some(&admin), Value::Null).await;
     assert_eq!(attempt("Jim Poe", "jim@example.org").await, "ada-7");
+}
+
+#[tokio::test]
+async fn an_address_that_is_the_id_does_not_vouch_for_another_name() {
+    let (provider, address) = (MockSaml::new(), "smith@example.org");
+    let world = world_of(&provider, SamlUsers { name_id: NameIdPolicy::Any, ..SamlUsers::default() });
+    for (name, expected) in [("John Smith", address), ("John Smith", address), ("Jane Smith", "held")] {
+        let result = sign_in(&world, |asked| {
+            let xml = asked.response_with(0, &[("displayName", name), ("mail", address)]);
+            provider.key.sign_assertion(&xml.replace(PERSISTENT, UNSPECIFIED).replace("ada-7", address))
+        })
+        .await;
+        assert_eq!(result.get(0).unwrap_or(&result), expected, "{name}");
+    }
 }
 
 #[tokio::test]

@@ -9,7 +9,7 @@ pub(crate) mod secrets;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::model::{Person, TenantId, UserId, is_same_address};
+use crate::model::{GUEST_ROLE, Person, TenantId, UserId, is_same_address};
 use crate::state::State;
 use crate::state::index::address_digest;
 
@@ -40,8 +40,8 @@ impl State {
         first.is_some_and(|first| self.people.range(first..).next().is_some_and(|((of, _), _)| of == tenant))
     }
 
-    /// The users that changed since an older state, as pairs of old and new record. Users who have lost their access
-    /// count as absent.
+    /// The users that changed since an older state, as pairs of old and new record. Guests, and users who have lost
+    /// their access, count as absent.
     pub(crate) fn people_since<'s>(
         &'s self,
         old: &'s Self,
@@ -51,8 +51,10 @@ impl State {
         users.extend(self.accounts.changes(&old.accounts).map(|(user, ..)| user));
         users.extend(self.disablings.changes(&old.disablings).map(|(user, ..)| user));
         users.into_iter().map(move |user| {
-            let listed =
-                |state: &'s Self| state.people.get(user).filter(|one| !state.has_lost_access(&one.tenant, &one.id));
+            let listed = |state: &'s Self| {
+                let member = state.people.get(user).filter(|one| one.user_type.as_deref() != Some(GUEST_ROLE));
+                member.filter(|one| !state.has_lost_access(&one.tenant, &one.id))
+            };
             (listed(old), listed(self))
         })
     }

@@ -104,16 +104,19 @@ impl State {
     /// Before cluster version 7, a user could take another's address. Nobody knows whose it is, so each of them has to
     /// confirm it. Their next sign-in withholds it, unless their provider's addresses are trusted.
     pub(crate) fn doubt_shared_addresses(&mut self) {
-        let doubted = |(key, profile): (&(TenantId, UserId), &Arc<Profile>)| {
-            let (tenant, user) = key;
-            let address = self.person(tenant, user)?.email.as_ref()?;
-            let is_doubted = profile.issuer.is_some() && self.is_address_of_other_person(tenant, user, address);
-            is_doubted.then(|| {
-                (key.clone(), Profile { unconfirmed_emails: vec![address.clone()], ..Profile::clone(profile) })
-            })
-        };
-        for (key, profile) in self.profiles.iter().filter_map(doubted).collect::<Vec<_>>() {
-            self.profiles.insert(key, Arc::new(profile));
+        let mut doubted = Vec::new();
+        for ((tenant, user), profile) in self.profiles.iter().filter(|(_, profile)| profile.issuer.is_some()) {
+            let addresses = self.person(tenant, user).into_iter().flat_map(Person::addresses);
+            let shared = addresses.filter(|address| self.is_address_of_other_person(tenant, user, address));
+            let unconfirmed_emails: Vec<String> = shared.map(str::to_owned).collect();
+            if !unconfirmed_emails.is_empty() {
+                doubted.push((tenant.clone(), user.clone(), Profile { unconfirmed_emails, ..Profile::clone(profile) }));
+            }
+        }
+        for (tenant, user, profile) in doubted {
+            self.profiles.insert((tenant.clone(), user.clone()), Arc::new(profile));
+            // Their sessions still carry the address.
+            self.end_provider_sessions(&tenant, &user);
         }
     }
 }
