@@ -349,7 +349,7 @@ export interface ApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
-  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
+  /** Present, and true, for a platform's key from before cluster version 7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
@@ -593,7 +593,7 @@ export interface CreatedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
-  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
+  /** Present, and true, for a platform's key from before cluster version 7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
@@ -1320,7 +1320,7 @@ export interface ListedApiKey {
   lasting_links?: boolean;
   lti?: LtiRegistration;
   name: string;
-  /** Present, and true, for a platform's key from before version 0.7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
+  /** Present, and true, for a platform's key from before cluster version 7 until an administrator sets `trust_user_ids` or `lti.host_roles`. Meanwhile user ids are not trusted, and the role `institution_instructor` does not host. */
   needs_decision?: boolean;
   /** Present for the key of a learning platform. */
   platform?: PlatformName;
