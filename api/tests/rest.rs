@@ -514,7 +514,7 @@ async fn the_openapi_description_lists_the_endpoints() {
     let document = world.ask("GET", "/openapi.json", None, None).await.json();
     let operations: Vec<_> =
         document["paths"].as_object().unwrap().values().flat_map(|path| path.as_object().unwrap().values()).collect();
-    assert_eq!(operations.len(), 288);
+    assert_eq!(operations.len(), 292);
     let create = &document["paths"]["/api/meeting"]["post"]["requestBody"]["content"]["application/json"]["schema"];
     assert_eq!(create["required"], json!(["meeting_name"]));
     assert_eq!(create["properties"]["max_participants"]["maximum"], 100_000);

@@ -46,8 +46,8 @@ impl School {
     }
 
     pub(super) async fn speak(&mut self, who: Person) -> Outcome {
-        // Muting on entry concerns only the first microphone.
-        self.send_tracks(who, 0, &["microphone"], true).await?;
+        // Muting on entry concerns only the first microphone and camera.
+        self.send_tracks(who, 0, &["microphone", "camera"], true).await?;
         self.send_tracks(who, 1, &Limit::SOURCES.map(|(source, _)| source), false).await?;
         for (source, limit) in Limit::SOURCES {
             self.expect_track(who, source, self.facts.is_free_of(who, self.facts.meeting(), limit))?;
