@@ -76,9 +76,9 @@ people = 0
 messages = 0
 """
 
-# Fields that depend on the time or the process, or are new in each response. So is the `text` beside the `html` of a mail.
+# Fields that depend on the time, the process or its version, or are new in each response. So is the `text` beside the `html` of a mail.
 VOLATILE = {
-    "attempts", "average_participants", "bandwidth_usage", "current_load", "duration_minutes", "expires_at", "html", "ice_servers", "latency_ms",
+    "attempts", "average_participants", "bandwidth_usage", "cluster_version", "current_load", "duration_minutes", "expires_at", "html", "ice_servers", "latency_ms",
     "live_stats", "load_distribution", "next_attempt_at", "quality_metrics", "request_id", "revision", "system_uptime",
     "system_uptime_seconds", "timestamp", "turn_servers", "updated_at", "uptime", "webrtc_config", "worker_stats",
 }

@@ -234,8 +234,8 @@ async fn damaged_rows_are_restored_from_the_log_or_refused() {
 async fn unsupported_folders_are_refused_with_a_reason() {
     let cases = [
         ("schema", "9", "written by a newer version of Plenary (layout 9;"),
-        ("schema", "1", "has layout 1, and this program reads layouts 2 to 7"),
-        ("node", "1", "has layout 1, and this program reads layouts 2 to 7"),
+        ("schema", "1", "has layout 1, and this program reads layouts 2 to 8"),
+        ("node", "1", "has layout 1, and this program reads layouts 2 to 8"),
         ("schema", "hello", "has a file `schema` that Plenary did not write"),
         ("wal", "", "lacks the file `schema`"),
     ];
