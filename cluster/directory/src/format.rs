@@ -538,6 +538,21 @@ impl<T: Layout> Layout for Arc<[T]> {
     }
 }
 
+impl<T: Layout> Layout for Box<[T]> {
+    fn encode(&self, to: &mut Encoder) {
+        to.count(self.len());
+        T::encode_all(self, to);
+    }
+
+    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
+        Vec::decode(from).map(Self::from)
+    }
+
+    fn example(examples: &mut Examples) -> Self {
+        Vec::example(examples).into()
+    }
+}
+
 impl<A: Layout, B: Layout> Layout for (A, B) {
     fn encode(&self, to: &mut Encoder) {
         self.0.encode(to);

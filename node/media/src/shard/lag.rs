@@ -48,6 +48,7 @@ mod tests {
     use super::*;
 
     /// The lags in milliseconds of packets with these times of arrival and capture.
+    #[expect(clippy::disallowed_methods, reason = "an Instant can't be made otherwise")]
     fn lags<const N: usize>(packets: [(u64, u64); N]) -> [u128; N] {
         let (mut meter, start) = (LagMeter::default(), Instant::now());
         packets.map(|(arrival_ms, capture_ms)| {

@@ -52,7 +52,7 @@ pub(crate) struct Segment {
     /// The end of the oldest occurrence that had content which can expire, when it was sealed.
     pub(crate) oldest_expirable: Option<Timestamp>,
     /// The [`people`] whom it names. Without a list, it may name anybody.
-    pub(super) people: Option<Arc<[u32]>>,
+    pub(super) people: Option<Box<[u32]>>,
 }
 
 struct_layout!(Segment { kind, until, entries, bytes, oldest_expirable } since 7 { people });

@@ -132,6 +132,7 @@ impl Scenario {
                     secret,
                     access,
                 }));
+                self.run(Command::Caption(CaptionCommand::Delete { meeting, participant: Some(person(2)) }));
                 self.run(recordings::erase(1, 2));
             }
             ContentKind::Captions => {

@@ -3,7 +3,6 @@
 //! A person is stored as a hash of 32 bits, so these functions must never change. A collision only restores a segment in vain.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use super::Segment;
 use crate::model::{MeetingId, ObjectId, ParticipantId, UserId};
@@ -38,7 +37,7 @@ impl Segment {
 }
 
 /// The sorted list of the people in the rows of a segment.
-pub(super) fn people_in(rows: &State) -> Option<Arc<[u32]>> {
+pub(super) fn people_in(rows: &State) -> Option<Box<[u32]>> {
     let mut people = BTreeSet::new();
     let mut add = |person: Named<'_>| _ = people.insert(person.hash());
     for kind in declarations() {
@@ -53,7 +52,7 @@ impl ArchiveCommand {
     #[must_use]
     pub fn list_people(segment: &ArchiveObject, Content(rows): &Content) -> Option<Self> {
         let (meeting, sealed, source) = (segment.meeting, segment.sealed, segment.object.id);
-        Some(Self::ListPeople { meeting, sealed, source, people: people_in(rows)? })
+        Some(Self::ListPeople { meeting, sealed, source, people: people_in(rows)?.into() })
     }
 }
 
@@ -65,9 +64,9 @@ impl State {
         self.bounds_segments() && segment.is_some_and(|segment| segment.people.is_none())
     }
 
-    pub(crate) fn list_people(&mut self, key: (MeetingId, u64), source: ObjectId, people: &Arc<[u32]>) {
+    pub(crate) fn list_people(&mut self, key: (MeetingId, u64), source: ObjectId, people: &[u32]) {
         if let Some(segment) = self.segment_with(key, source).cloned() {
-            self.segments.insert(key, Segment { people: Some(Arc::clone(people)), ..segment });
+            self.segments.insert(key, Segment { people: Some(people.into()), ..segment });
             self.finish_segment_erasures(key.0);
         }
     }
