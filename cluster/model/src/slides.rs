@@ -44,10 +44,10 @@ pub struct Slides {
     pub earlier: BTreeMap<u16, Timestamp>,
     /// Set for a breakout room's worksheet, whose only page is this page of another deck.
     pub source: Option<(WhiteboardId, u16)>,
-    /// When each page last came onto the stage.
-    pub turned_at: BTreeMap<u16, Timestamp>,
+    /// By its number, when each page last came onto the stage; 0 or absent if it never did.
+    pub turned_at: Box<[Timestamp]>,
     /// The pages that are private again, each with the recording that they are cut out of.
-    pub cut: BTreeMap<u16, RecordingId>,
+    pub cut: Box<[(u16, RecordingId)]>,
 }
 
 impl Slides {

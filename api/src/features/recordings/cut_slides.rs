@@ -32,7 +32,7 @@ pub(super) async fn cut_slides(
         let kept = shown().filter(|slide| slide.span.outside(&cuts).next().is_some());
         let kept: BTreeSet<u16> = kept.map(|slide| slide.page).collect();
         // The timeline no longer has the pages of deleted cuts.
-        let before = deck.slides.iter().flat_map(|slides| &slides.cut).filter(|(_, by)| **by == recording.id);
+        let before = deck.slides.iter().flat_map(|slides| &slides.cut).filter(|(_, by)| *by == recording.id);
         let all: BTreeSet<u16> = shown().map(|slide| slide.page).chain(before.map(|(page, _)| *page)).collect();
         (deck.id, all.difference(&kept).copied().collect::<Vec<u16>>())
     };
