@@ -47,6 +47,8 @@ const NO_PROSE = [
   'Space',
   'Span',
   'Tab',
+  // The names of learning platforms are the same in all languages.
+  ...['Canvas', 'Greenlight', 'Moodle', 'Nextcloud'],
 ];
 
 type Node = Record<string, unknown> & { type?: string };

@@ -37,6 +37,7 @@ it('lets a host write a poll with the keyboard, and keeps the draft while the ch
   expect(await server.received(`POST ${MEETING}/polls`)).toEqual({
     ...POLL,
     id: undefined,
+    status: undefined,
     options: DAYS.map((text) => ({ text, correct: false })),
   });
   await hasFocus('new-poll');

@@ -3396,6 +3396,7 @@ export const live: LiveTexts = {
     deleteQuestion: 'هل تريد حذف الملاحظات لدى الجميع؟',
     deleteHint: 'لا يمكن التراجع عن هذا الإجراء.',
     refused: 'لم تُحفظ آخر تغييراتك على الملاحظات',
+    callEnded: 'انتهت المكالمة قبل أن يتم إرسالها.',
     copy: 'نسخ نسختي',
     copied: 'تم النسخ',
     dismiss: 'تجاهل',
@@ -3737,6 +3738,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `الإجابة عن سؤالك «${isolate(question)}»: ${isolate(answer)}`,
   },
   realTime: {
+    tooLong: 'هذا النص طويل جدًا، لذلك لم يُرسل أي جزء منه.',
+    pasteLess: 'الصقه على أجزاء أصغر.',
     hint: 'يرى الجميع نصك أثناء كتابته، ويُسجَّل مثل الكلام.',
     empty: 'يظهر هنا ما يكتبه الأشخاص بدلًا من التحدث.',
     field: 'اكتب بدلًا من التحدث',

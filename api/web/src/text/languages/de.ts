@@ -3561,6 +3561,7 @@ export const live: LiveTexts = {
     deleteQuestion: 'Notizen für alle löschen?',
     deleteHint: 'Das lässt sich nicht rückgängig machen.',
     refused: 'Ihre letzten Änderungen an den Notizen wurden nicht gespeichert',
+    callEnded: 'Der Anruf endete, bevor sie gesendet werden konnten.',
     copy: 'Meine Version kopieren',
     copied: 'Kopiert',
     dismiss: 'Verwerfen',
@@ -3911,6 +3912,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `Antwort auf Ihre Frage „${question}“: ${answer}`,
   },
   realTime: {
+    tooLong: 'Dieser Text ist zu lang, daher wurde nichts davon gesendet.',
+    pasteLess: 'Fügen Sie ihn in kleineren Teilen ein.',
     hint: 'Alle sehen Ihren Text, während Sie tippen. Er wird wie Gesprochenes aufgezeichnet.',
     empty: 'Hier erscheint, was jemand tippt, statt zu sprechen.',
     field: 'Tippen statt sprechen',

@@ -3545,6 +3545,7 @@ export const live: LiveTexts = {
     deleteQuestion: '¿Eliminar las notas para todos?',
     deleteHint: 'Esta acción no se puede deshacer.',
     refused: 'Sus últimos cambios en las notas no se guardaron',
+    callEnded: 'La llamada terminó antes de que se pudieran enviar.',
     copy: 'Copiar mi versión',
     copied: 'Copiado',
     dismiss: 'Descartar',
@@ -3898,6 +3899,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `Respuesta a su pregunta «${question}»: ${answer}`,
   },
   realTime: {
+    tooLong: 'Ese texto es demasiado largo, así que no se envió nada.',
+    pasteLess: 'Péguelo en partes más pequeñas.',
     hint: 'Todos ven su texto mientras escribe. Se graba igual que la voz.',
     empty: 'Aquí aparece lo que se escribe en lugar de hablar.',
     field: 'Escriba en lugar de hablar',

@@ -3595,6 +3595,7 @@ export const live: LiveTexts = {
     deleteQuestion: 'Supprimer les notes pour tous ?',
     deleteHint: 'Cette action est irréversible.',
     refused: 'Vos dernières modifications des notes n’ont pas été enregistrées',
+    callEnded: 'L’appel s’est terminé avant leur envoi.',
     copy: 'Copier ma version',
     copied: 'Copié',
     dismiss: 'Ignorer',
@@ -3951,6 +3952,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `Réponse à votre question «\u00a0${question}\u00a0»\u00a0: ${answer}`,
   },
   realTime: {
+    tooLong: 'Ce texte est trop long : rien n’a été envoyé.',
+    pasteLess: 'Collez-le en plusieurs parties.',
     hint: 'Tout le monde voit votre texte pendant la saisie. Il est enregistré comme la parole.',
     empty: 'Ce qui est écrit au lieu d’être dit s’affiche ici.',
     field: 'Écrire au lieu de parler',

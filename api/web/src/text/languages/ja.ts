@@ -3384,6 +3384,7 @@ export const live: LiveTexts = {
     deleteQuestion: '全員のメモを削除しますか？',
     deleteHint: 'この操作は元に戻せません。',
     refused: 'メモへの最新の変更は保存されませんでした',
+    callEnded: '送信される前に通話が終了しました。',
     copy: '自分の版をコピー',
     copied: 'コピーしました',
     dismiss: '閉じる',
@@ -3727,6 +3728,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `あなたの質問「${question}」への回答：${answer}`,
   },
   realTime: {
+    tooLong: 'テキストが長すぎるため、送信されませんでした。',
+    pasteLess: '短く分けて貼り付けてください。',
     hint: '入力中のテキストは全員に表示され、音声と同じように記録されます。',
     empty: '話す代わりに入力されたテキストがここに表示されます。',
     field: '話す代わりに入力',

@@ -3523,6 +3523,7 @@ export const live: LiveTexts = {
     deleteQuestion: 'Excluir as notas para todos?',
     deleteHint: 'Esta ação não pode ser desfeita.',
     refused: 'Suas últimas alterações nas notas não foram salvas',
+    callEnded: 'A chamada terminou antes que pudessem ser enviadas.',
     copy: 'Copiar minha versão',
     copied: 'Copiado',
     dismiss: 'Descartar',
@@ -3875,6 +3876,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `Resposta à sua pergunta “${question}”: ${answer}`,
   },
   realTime: {
+    tooLong: 'Esse texto é longo demais, por isso nada foi enviado.',
+    pasteLess: 'Cole-o em partes menores.',
     hint: 'Todos veem seu texto enquanto você digita. Ele é gravado como a fala.',
     empty: 'O que as pessoas digitam em vez de falar aparece aqui.',
     field: 'Digite em vez de falar',

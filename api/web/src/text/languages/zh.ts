@@ -3245,6 +3245,7 @@ export const live: LiveTexts = {
     deleteQuestion: '要为所有人删除笔记吗？',
     deleteHint: '此操作无法撤销。',
     refused: '您对笔记的最新更改未保存',
+    callEnded: '通话在发送前已结束。',
     copy: '复制我的版本',
     copied: '已复制',
     dismiss: '关闭',
@@ -3576,6 +3577,8 @@ export const live: LiveTexts = {
     answered: (question, answer) => `对您的问题“${question}”的回答：${answer}`,
   },
   realTime: {
+    tooLong: '文本过长，因此未发送任何内容。',
+    pasteLess: '请分成较小的部分粘贴。',
     hint: '所有人都能实时看到您输入的文字，它会像语音一样被录制。',
     empty: '以打字代替发言的内容会显示在这里。',
     field: '以打字代替发言',
