@@ -102,7 +102,10 @@ impl Replicator {
                 self.report_kept(kept, request.is_some()).await;
                 kept.objects == 0
             }
-            (None, None) => true,
+            (None, None) => {
+                metrics::gauge!(KEPT_METRIC).set(0.0);
+                true
+            }
         };
         if let Some(request) = request.filter(|_| is_complete) {
             self.confirm(ObjectCommand::FinishSweep { place, request }).await?;
