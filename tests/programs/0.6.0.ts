@@ -1,7 +1,7 @@
 // A program written for release 0.6.0 (d3d98fbf). Its arguments are a meeting's link and the host's token.
 import assert from 'node:assert/strict';
 
-import { mayEditNotes, Meeting, type PlannedGroup, RealTimeText, Slides, type TypedLine } from '@plenary/client';
+import { Breakouts, mayEditNotes, Meeting, type PlannedGroup, RealTimeText, Slides, type TypedLine } from '@plenary/client';
 
 const [link, token] = process.argv.slice(2);
 
@@ -27,6 +27,6 @@ assert.deepEqual(await attendee.notes.list(), []);
 
 const slides = new Slides(host);
 assert.deepEqual(await slides.pagesWithDrawings(await slides.create('Talk')), []);
-const groups: PlannedGroup[] = await host.rest('GET', 'planned-groups').then((planned) => planned.groups);
+const groups: PlannedGroup[] = await new Breakouts(host).planned();
 assert.deepEqual(groups, []);
 process.exit();
