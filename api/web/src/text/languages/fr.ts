@@ -595,9 +595,8 @@ export const call: CallTexts = {
     blockQuestion: (name) => `Exclure et bloquer ${name}\u202f?`,
     blockedStay: 'Cette personne ne pourra pas revenir tant qu’un hôte ne l’aura pas débloquée.',
     guestBlocked:
-      'Cette personne ne pourra pas revenir depuis ce navigateur tant qu’un hôte ne l’aura pas débloquée. La salle d’attente l’arrête aussi si elle en utilise un autre.',
-    callerBlocked:
-      'Ce numéro ne pourra plus appeler tant qu’un hôte ne l’aura pas débloqué. Les appelants en numéro masqué devront être admis.',
+      'Cette personne ne pourra pas revenir avec ce navigateur. Pour les autres, utilisez la salle d’attente.',
+    callerBlocked: 'Ce numéro ne pourra plus appeler. Les numéros masqués devront attendre.',
     useWaitingRoom: 'Activer la salle d’attente',
   },
   permissions: {
@@ -1093,7 +1092,7 @@ export const call: CallTexts = {
       startHint:
         'Le consentement de chacun est demandé, et seules les personnes qui acceptent sont enregistrées. En démarrant l’enregistrement, vous acceptez d’y figurer.',
       startWithoutYou:
-        'Seules les personnes qui acceptent sont enregistrées. Vous avez refusé\u00a0: ni vous ni vos diapositives ne figurerez dans l’enregistrement. Pour changer cela, choisissez «\u00a0M’enregistrer\u00a0» ci-dessous.',
+        'Seules les personnes qui acceptent sont enregistrées. L’enregistrement sera sans vous ni vos diapositives, sauf si vous choisissez «\u00a0M’enregistrer\u00a0».',
       pause: 'Mettre en pause',
       resume: 'Reprendre',
       stop: 'Arrêter l’enregistrement',
