@@ -20,6 +20,7 @@ use crate::balance::{Clients, MediaFailures, PacedQueue};
 use crate::features::notes::SharedNotes;
 use crate::features::participants::audience::Audience;
 use crate::features::reactions::collector::Reactions;
+use crate::features::recordings::cut_slides;
 use crate::features::whiteboards::Whiteboards;
 use crate::http::application::Applications;
 use crate::http::archives::include_meeting;
@@ -212,6 +213,7 @@ impl Server {
             let reactions = app.feature::<Reactions>().run(app.directory(), shutdown.clone());
             let search = shutdown.run_until_cancelled(app.refresh_caches());
             sessions.spawn(shutdown.clone().run_until_cancelled_owned(bigbluebutton::callbacks::run(app.clone())));
+            sessions.spawn(shutdown.clone().run_until_cancelled_owned(cut_slides::catch_up(app.clone())));
             let serving_other = join(OptionFuture::from(serving_other), OptionFuture::from(serving_https));
             tokio::join!(serving, serving_other, hub.run(shutdown.clone()), audience, reactions, search);
             sessions.close();

@@ -34,6 +34,7 @@ mod model_servers;
 mod panics;
 mod peers;
 mod platforms;
+mod policies;
 mod probes;
 mod providers;
 mod speech;
@@ -143,6 +144,7 @@ impl Doctor {
         findings.extend(takeover::check(&state));
         findings.extend(api_keys::check(&state.suspended_keys()));
         findings.extend(platforms::check(state.platform_keys()));
+        findings.extend(policies::check(state.tenants_that_lost_tracks()));
         findings.extend(users::check(&state, &self.config.auth.saml));
         let member = |node: &Node| Member { node: node.id, host: node.host.clone(), people: state.people_on(node.id) };
         findings.retain(|finding| !cluster::is_superseded(finding, &status.warnings));

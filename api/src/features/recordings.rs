@@ -2,7 +2,7 @@
 
 pub(crate) mod consent;
 mod content;
-mod cut_slides;
+pub(crate) mod cut_slides;
 pub(crate) mod cuts;
 pub(crate) mod demand;
 mod errors;

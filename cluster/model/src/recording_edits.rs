@@ -11,6 +11,8 @@ pub struct RecordingEdits {
     pub deleted: Vec<Cut>,
     /// Whether stored parts may still have media of `deleted`.
     pub needs_purge: bool,
+    /// Whether the cuts are from before cluster version 7, and have yet to be applied to the meeting's slides.
+    pub has_uncut_slides: bool,
 }
 
 /// A stretch that is cut out of a recording, in milliseconds since its start. The end is exclusive.

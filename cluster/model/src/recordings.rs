@@ -135,6 +135,12 @@ impl Recording {
         self.edits.as_deref().map_or(&[], |edits| &edits.deleted)
     }
 
+    /// See [`RecordingEdits::has_uncut_slides`].
+    #[must_use]
+    pub fn has_uncut_slides(&self) -> bool {
+        self.edits.as_deref().is_some_and(|edits| edits.has_uncut_slides)
+    }
+
     /// The cuts of both kinds, merged.
     #[must_use]
     pub fn all_cuts(&self) -> Vec<Cut> {

@@ -2,14 +2,55 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use plenary_directory::model::{Cut, Recording, RecordingStatus, Whiteboard, WhiteboardId};
-use plenary_directory::state::{RecordingRejection, State};
+use plenary_directory::state::{Command, Need, RecordingCommand, RecordingPatch, RecordingRejection, State};
 use plenary_recording::Span;
 
 use super::playback::Source;
 use crate::app::App;
+use crate::archives::IfUnreadable;
 use crate::http::problem::Problem;
+
+/// How long [`catch_up`] waits for a recording that can't be read yet, and a follower for the leader.
+const RETRY: Duration = Duration::from_secs(30);
+
+/// Applies the cuts from before cluster version 7 to their slides. Returns when none are left.
+pub(crate) async fn catch_up(app: App) {
+    let mut revisions = app.directory().revisions();
+    while !app.directory().read_local().cuts_slides() {
+        if revisions.changed().await.is_err() {
+            return;
+        }
+    }
+    loop {
+        let state = app.directory().read_local();
+        let due: Vec<Recording> = state.all_recordings().filter(|one| one.has_uncut_slides()).cloned().collect();
+        drop(state);
+        if due.is_empty() {
+            return;
+        }
+        let status = app.directory().status();
+        for recording in due.iter().filter(|_| status.leader == Some(status.node)) {
+            let (need, work) = (Need::Recorded(recording.id, None), Box::pin(apply_cuts(&app, recording)));
+            let result = app.archives.about(recording.meeting, need, IfUnreadable::Fail, work).await;
+            if !matches!(result, Ok(Ok(()))) {
+                tracing::debug!(recording = %recording.id, ?result, "could not apply cuts to slides yet");
+            }
+        }
+        tokio::time::sleep(RETRY).await;
+    }
+}
+
+async fn apply_cuts(app: &App, recording: &Recording) -> Result<(), Problem> {
+    let (state, meeting) = (app.directory().read_local(), recording.meeting);
+    let pages = cut_slides(app, &state, recording, recording.undoable_cuts()).await?;
+    let patch = RecordingPatch { cut_slides: Some(pages.unwrap_or_default()), ..RecordingPatch::default() };
+    let update = RecordingCommand::Update { meeting, recording: recording.id, patch };
+    app.directory().propose(Some(meeting), Command::Recording(update)).await?;
+    Ok(())
+}
 
 /// The pages of each deck that `cuts` and the deleted cuts remove from a recording. `None` if there are no slides to cut.
 pub(super) async fn cut_slides(

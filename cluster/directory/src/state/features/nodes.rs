@@ -272,10 +272,14 @@ impl State {
         let (recorded_appointments, kept_key_roles) = (self.records_appointments(), self.keeps_key_roles());
         let (stored_links, tracked_idle_meetings) = (self.stores_links(), self.tracks_idle_meetings());
         let (withheld_tracks, queued_deletions) = (self.withholds_tracks(), self.queues_deletions());
+        let cut_slides = self.cuts_slides();
         let had_confirmations = self.cluster_version() >= Profile::CONFIRMATIONS_SINCE_VERSION;
         self.cluster_version = self.cluster_version.max(version);
         if !withheld_tracks && self.withholds_tracks() {
             self.withhold_default_tracks();
+        }
+        if !cut_slides && self.cuts_slides() {
+            self.note_uncut_slides();
         }
         if !queued_deletions && self.queues_deletions() {
             self.begin_deletions();

@@ -38,6 +38,8 @@ pub(crate) struct StoredPolicy {
     idle_since: Option<Timestamp>,
     /// Whether the policy has the form that its author gave it.
     is_as_sent: bool,
+    /// Whether the upgrade to cluster version 7 has taken the separate tracks from it, and nobody has saved it since.
+    has_lost_tracks: bool,
 }
 
 impl FeatureCommand for PolicyCommand {
@@ -58,7 +60,8 @@ impl FeatureCommand for PolicyCommand {
         let since = state.policies.get(tenant).and_then(|old| old.idle_since).unwrap_or(state.now);
         let idle_since = policy.idle_minutes.map(|_| since);
         let is_as_sent = state.stores_policies_as_sent();
-        let stored = StoredPolicy { policy: Arc::clone(policy), revision: state.revision, idle_since, is_as_sent };
+        let (policy, revision) = (Arc::clone(policy), state.revision);
+        let stored = StoredPolicy { policy, revision, idle_since, is_as_sent, has_lost_tracks: false };
         state.policies.insert(tenant.clone(), stored);
         state.enforce_policy(tenant);
         Ok(Applied::Done)
@@ -109,8 +112,13 @@ impl State {
             let policy = Arc::make_mut(&mut stored.policy);
             policy.meeting_defaults.recording_access = RecordingAccess::Download;
             policy.locked.remove(&LockableSetting::RecordingAccess);
-            self.policies.insert(tenant, stored);
+            self.policies.insert(tenant, StoredPolicy { has_lost_tracks: true, ..stored });
         }
+    }
+
+    /// The tenants whose administrators have not saved their policy since the upgrade took the separate tracks from it.
+    pub fn tenants_that_lost_tracks(&self) -> impl Iterator<Item = &TenantId> {
+        self.policies.iter().filter(|(_, stored)| stored.has_lost_tracks).map(|(tenant, _)| tenant)
     }
 
     /// Clamps the times of policies to `to`.

@@ -502,8 +502,9 @@ impl State {
         if let Some(cuts) = &patch.cuts {
             self.set_cuts(&mut recording, cuts)?;
         }
-        if let Some(pages) = &patch.cut_slides {
-            self.set_cut_pages(&recording, pages);
+        // Pages that come without cuts are outdated once a host has changed the cuts.
+        if let Some(pages) = patch.cut_slides.as_ref().filter(|_| patch.cuts.is_some() || before.has_uncut_slides()) {
+            self.cut_slides(&mut recording, pages);
         }
         recording.is_requested |= patch.composes == Some(true) && self.takes_composite_requests();
         match (patch.composes, &recording.composition) {

@@ -72,5 +72,5 @@ struct_layout!(Policy {
     engagement_scores,
     idle_minutes,
 } since 5 { lists_account_rights } since 6 { denied_rights });
-struct_layout!(StoredPolicy { policy, revision, idle_since } since 6 { is_as_sent });
+struct_layout!(StoredPolicy { policy, revision, idle_since } since 6 { is_as_sent } since 7 { has_lost_tracks });
 enum_layout!(PolicyCommand { 0 since 4: Set { tenant, policy, expected } });

@@ -6,7 +6,7 @@
 
 use std::sync::Arc;
 
-use crate::model::{Cut, MeetingId, Recording, RecordingEdits, RecordingStatus};
+use crate::model::{Cut, MeetingId, Recording, RecordingEdits, RecordingStatus, WhiteboardId};
 use crate::state::content::Recorded;
 use crate::state::{Applied, RecordingRejection, Rejection, State};
 
@@ -91,6 +91,21 @@ impl State {
             recording.recorder = None;
         }
         Ok(())
+    }
+
+    /// Marks the recordings whose cuts were made before cuts reached slides.
+    pub(crate) fn note_uncut_slides(&mut self) {
+        let with_cuts = self.all_recordings().filter(|one| !one.all_cuts().is_empty());
+        for mut recording in with_cuts.cloned().collect::<Vec<_>>() {
+            edit(&mut recording, |edits| edits.has_uncut_slides = true);
+            self.store_recording(recording);
+        }
+    }
+
+    /// Applies the cuts of a recording to the slides, of which they remove `pages`.
+    pub(super) fn cut_slides(&mut self, recording: &mut Recording, pages: &[(WhiteboardId, Vec<u16>)]) {
+        self.set_cut_pages(recording, pages);
+        edit(recording, |edits| edits.has_uncut_slides = false);
     }
 
     /// Deletes stretches that are cut already, with their captions.

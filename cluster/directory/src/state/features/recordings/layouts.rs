@@ -42,7 +42,7 @@ struct_layout!(Recording {
     completeness,
     former,
 } since 3 { has_proofs, is_joined } since 4 { access, marks_guests } since 6 { edits, is_requested });
-struct_layout!(RecordingEdits { title, cuts, deleted, needs_purge });
+struct_layout!(RecordingEdits { title, cuts, deleted, needs_purge } since 7 { has_uncut_slides });
 struct_layout!(Cut { start_ms, end_ms });
 enum_layout!(Completeness { 0 since 2: Complete, 1 since 2: Incomplete, 2 since 2: Completing });
 struct_layout!(FormerComposition { file, index });

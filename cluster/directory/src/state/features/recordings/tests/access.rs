@@ -33,10 +33,12 @@ fn the_upgrade_withholds_the_tracks_until_they_are_chosen_again() {
     log.run(Command::SetClusterVersion { version: FORMAT });
     log.update(MeetingPatch { locked: Some(true), ..MeetingPatch::default() });
     assert_eq!(levels(&log), [RecordingAccess::Download; 3]);
+    assert_eq!(Vec::from_iter(log.state.tenants_that_lost_tracks()), [&campus()]);
 
     log.update(MeetingPatch { recording_access: Some(RecordingAccess::Tracks), ..MeetingPatch::default() });
     log.run(share(Some(RecordingAccess::Tracks)));
     log.run(set_policy);
     log.run(Command::SetClusterVersion { version: FORMAT });
     assert_eq!(levels(&log), [RecordingAccess::Tracks; 3]);
+    assert_eq!(log.state.tenants_that_lost_tracks().count(), 0);
 }
