@@ -19,13 +19,10 @@ pub(super) const MAX_REORDERED: u64 = 128;
 impl Shard {
     /// Handles a packet that a local session published.
     pub(crate) fn handle_published(&mut self, context: &mut ShardContext<'_>, id: LayerId, packet: &Packet) {
-        let Some(track) = self.tracks.get_mut(&id.track).filter(|track| track.live) else {
+        let Some(lag) = self.measure(context.now, id, packet) else {
             context.effects.stats.silenced_packets += 1;
             return;
         };
-        let micros = packet.rtp_time.wrapping_mul(1_000) / u64::from(packet.codec.clock_rate() / 1_000);
-        let lag = track.layer_mut(id.layer).map_or(packet.lag, |layer| layer.lag.handle_packet(context.now, micros));
-        self.measure(context.now, id, packet);
         if lag > packet.lag {
             self.forward(context, id, None, &Packet { lag, ..packet.clone() });
         } else {

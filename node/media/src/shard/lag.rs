@@ -8,35 +8,40 @@ use std::time::{Duration, Instant};
 use plenary_codec::packet::Lag;
 
 /// The shortest delay counts in its window and the next. By then, the round-trip time has caught up with a lasting delay.
-const WINDOW_SECONDS: u64 = 30;
+const WINDOW_MICROS: u64 = 30_000_000;
 
 #[derive(Debug, Default)]
 pub(super) struct LagMeter {
-    /// When the first packet arrived.
+    /// When the first packet arrived. All other times are in microseconds.
     since: Option<Instant>,
-    window: u64,
-    /// The smallest difference between arrival and sending in this window and the previous one, in microseconds.
-    shortest: [i64; 2],
+    window_end: u64,
+    /// The smallest difference between arrival and sending in this window.
+    current: i64,
+    /// The smallest in this window and the previous one.
+    shortest: i64,
 }
 
 impl LagMeter {
     /// Handles a packet that was captured at this time on the sender's clock.
+    #[inline]
     pub(super) fn handle_packet(&mut self, now: Instant, capture_micros: u64) -> Lag {
-        let is_first = self.since.is_none();
         let elapsed = now.saturating_duration_since(*self.since.get_or_insert(now));
         let arrival = elapsed.as_secs() * 1_000_000 + u64::from(elapsed.subsec_micros());
-        let (delay, window) = (arrival.wrapping_sub(capture_micros).cast_signed(), elapsed.as_secs() / WINDOW_SECONDS);
-        let [current, previous] = self.shortest;
-        self.shortest = match window.checked_sub(self.window).filter(|_| !is_first) {
-            Some(0) => [current.min(delay), previous],
-            Some(1) => [delay, current],
-            Some(_) | None => [delay; 2],
-        };
-        self.window = window;
-        let lag = Lag::of(Duration::from_micros(delay.abs_diff(self.shortest[0].min(self.shortest[1]))));
+        let delay = arrival.wrapping_sub(capture_micros).cast_signed();
+        if arrival >= self.window_end {
+            let is_next = self.window_end > 0 && arrival < self.window_end + WINDOW_MICROS;
+            (self.shortest, self.current) = (if is_next { self.current } else { delay }, delay);
+            self.window_end = (arrival / WINDOW_MICROS + 1) * WINDOW_MICROS;
+        }
+        (self.shortest, self.current) = (self.shortest.min(delay), self.current.min(delay));
+        let excess = delay.abs_diff(self.shortest);
+        if u128::from(excess) < Lag::STEP.as_micros() {
+            return Lag::NONE;
+        }
+        let lag = Lag::of(Duration::from_micros(excess));
         if lag == Lag::MAX {
             // No queue is this long, so the sender has a new clock.
-            self.shortest = [delay; 2];
+            (self.shortest, self.current) = (delay, delay);
             return Lag::NONE;
         }
         lag

@@ -13,7 +13,7 @@
 
 use std::time::{Duration, Instant};
 
-use plenary_codec::packet::Packet;
+use plenary_codec::packet::{Lag, Packet};
 use plenary_codec::size::Size;
 use plenary_model::{MediaKind, TrackId};
 
@@ -55,15 +55,17 @@ fn withhold_above(max_height: u16, shape: LayerShape) -> LayerShape {
 }
 
 impl Shard {
-    /// Measures a packet that a local session published.
-    pub(super) fn measure(&mut self, now: Instant, id: LayerId, packet: &Packet) {
-        if id.track.source.kind() == MediaKind::Audio {
-            return;
-        }
-        if let Some(layer) = self.layer_mut(id) {
+    /// Measures a packet that a local session published, and returns its lag. `None` if its track is not live.
+    pub(super) fn measure(&mut self, now: Instant, id: LayerId, packet: &Packet) -> Option<Lag> {
+        let track = self.tracks.get_mut(&id.track).filter(|track| track.live)?;
+        let Some(layer) = track.layer_mut(id.layer) else { return Some(Lag::NONE) };
+        let micros = packet.rtp_time.wrapping_mul(1_000) / u64::from(packet.codec.clock_rate() / 1_000);
+        let lag = layer.lag.handle_packet(now, micros);
+        if id.track.source.kind() == MediaKind::Video {
             layer.meter.handle_packet(now, packet.temporal.layer, packet.payload.len());
+            self.schedule_layer_update(now);
         }
-        self.schedule_layer_update(now);
+        Some(lag)
     }
 
     /// Handles a client's available bandwidth falling below the bitrate being sent to it.
