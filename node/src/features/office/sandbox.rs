@@ -12,7 +12,7 @@ use seccompiler::SeccompCmpArgLen::Dword;
 use seccompiler::{BpfProgram, SeccompAction, SeccompCmpOp, SeccompCondition, SeccompFilter, SeccompRule};
 
 /// What it may read, beside its own installation. The node's configuration is in `/etc`, so most of that is left out.
-const READABLE: [&str; 17] = [
+const READABLE: [&str; 16] = [
     "/usr/bin",
     "/usr/lib",
     "/usr/lib64",
@@ -25,7 +25,6 @@ const READABLE: [&str; 17] = [
     "/etc/libreoffice",
     "/etc/ld.so.cache",
     "/etc/localtime",
-    "/etc/passwd",
     "/var/cache/fontconfig",
     "/var/lib/libreoffice",
     "/var/spool/libreoffice",
