@@ -523,35 +523,27 @@ impl<T: Layout> Layout for Arc<T> {
     }
 }
 
-impl<T: Layout> Layout for Arc<[T]> {
-    fn encode(&self, to: &mut Encoder) {
-        to.count(self.len());
-        T::encode_all(self, to);
-    }
+/// Gives pointers to slices the layout of a [`Vec`].
+macro_rules! slice_layout {
+    ($($pointer:ident),+) => {$(
+        impl<T: Layout> Layout for $pointer<[T]> {
+            fn encode(&self, to: &mut Encoder) {
+                to.count(self.len());
+                T::encode_all(self, to);
+            }
 
-    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
-        Vec::decode(from).map(Self::from)
-    }
+            fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
+                Vec::decode(from).map(Self::from)
+            }
 
-    fn example(examples: &mut Examples) -> Self {
-        Vec::example(examples).into()
-    }
+            fn example(examples: &mut Examples) -> Self {
+                Vec::example(examples).into()
+            }
+        }
+    )+};
 }
 
-impl<T: Layout> Layout for Box<[T]> {
-    fn encode(&self, to: &mut Encoder) {
-        to.count(self.len());
-        T::encode_all(self, to);
-    }
-
-    fn decode(from: &mut Decoder<'_>) -> Result<Self, FormatError> {
-        Vec::decode(from).map(Self::from)
-    }
-
-    fn example(examples: &mut Examples) -> Self {
-        Vec::example(examples).into()
-    }
-}
+slice_layout!(Arc, Box);
 
 impl<A: Layout, B: Layout> Layout for (A, B) {
     fn encode(&self, to: &mut Encoder) {
