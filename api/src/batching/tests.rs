@@ -22,6 +22,8 @@ struct Cluster {
     /// Decisions wait while this is locked.
     gate: tokio::sync::Mutex<()>,
     is_full: CancellationToken,
+    /// Once this is cancelled, `apply` panics on every entry with a join.
+    has_bug: CancellationToken,
 }
 
 impl Directory for Cluster {
@@ -38,6 +40,9 @@ impl Directory for Cluster {
             }
             if self.is_full.is_cancelled() && !command.properties().frees_space {
                 return Err(ProposeError::StorageFull { node: NODE });
+            }
+            if self.has_bug.is_cancelled() && command.has_kind("JoinMeeting") {
+                return Err(ProposeError::Rejected(Rejection::Panicked));
             }
             self.local.propose_for(author, meeting, command).await
         })
@@ -86,7 +91,8 @@ impl Cluster {
             .await
             .unwrap();
         local.propose(None, Command::StartMeeting { meeting: MEETING }).await.unwrap();
-        Arc::new(Self { local, gate: tokio::sync::Mutex::default(), is_full: CancellationToken::new() })
+        let (is_full, has_bug) = (CancellationToken::new(), CancellationToken::new());
+        Arc::new(Self { local, gate: tokio::sync::Mutex::default(), is_full, has_bug })
     }
 
     /// Proposes all commands before the first is decided, and before any timer can fire. Returns the number of entries.
@@ -179,6 +185,15 @@ async fn a_full_disk_refuses_only_the_commands_that_need_space() {
     let leave = Command::CloseSession { meeting: MEETING, participant: ids(1).0, session: ids(1).1, left: true };
     let (_, results) = cluster.burst([join(2, "Cyd"), leave]).await;
     assert_eq!(results, [Err(ProposeError::StorageFull { node: NODE }), Ok(Applied::Done)]);
+}
+
+#[tokio::test]
+async fn after_a_panic_the_other_commands_of_a_batch_are_applied_one_by_one() {
+    let cluster = Cluster::new(1).await;
+    cluster.burst([join(1, "Bob"), join(2, "Cyd")]).await;
+    cluster.has_bug.cancel();
+    let results = vec![Ok(Applied::Done), Err(ProposeError::Rejected(Rejection::Panicked)), Ok(Applied::Done)];
+    assert_eq!(cluster.burst([cluster.open(1), join(3, "Dan"), cluster.open(2)]).await, (2, results));
 }
 
 #[tokio::test]
