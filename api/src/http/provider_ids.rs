@@ -66,6 +66,8 @@ fn is_existing_user(app: &App, state: &State, provider: &str, user: &User) -> bo
 /// Whether the id of a user of `provider` belongs to another provider, an account or an API key.
 pub(crate) fn is_taken(app: &App, state: &State, provider: &str, user: &User) -> bool {
     owner(app, state, user).is_some_and(|owner| owner != provider)
+        // An id from LDAP has a prefix, and its user is stored before the sign-in.
+        || provider != ldap::ISSUER && unrecorded_owner(app, state, user).is_some_and(|owner| owner != provider)
         || state.account(&user.tenant, &user.id).is_some()
         || user.id.as_str().parse().ok().and_then(|id| state.key(id)).is_some_and(|key| key.user == user.id)
 }
@@ -107,7 +109,7 @@ pub(super) async fn check_token(app: &App, provider: &str, user: &User, client: 
     }
     if is_taken(app, &state, provider, user) {
         let problem = "names a user of another issuer: ask an administrator to set another `claims.user` or `tenant` \
-            in `auth.issuers`, or `shares_users` if both issuers have the same users";
+            in `auth.issuers`, or `shares_users` if both issuers have the same users; the older issuer must be listed first";
         return Err(TokenError::Claim { name: "sub".to_owned(), problem: problem.to_owned() }.into());
     }
     Ok(())
@@ -128,6 +130,16 @@ pub(crate) fn can_use_persistent_ids(app: &App, state: &State, provider: &str) -
 fn owner<'s>(app: &App, state: &'s State, user: &User) -> Option<&'s str> {
     let issuer = state.profile(&user.tenant, &user.id)?.issuer.as_deref();
     issuer.filter(|issuer| providers(app).any(|one| one == *issuer))
+}
+
+/// The provider of a known user without a sign-in. Only the bearer tokens of a sole provider leave no record, and that one
+/// is listed before those that were added later.
+fn unrecorded_owner<'a>(app: &'a App, state: &State, user: &User) -> Option<&'a str> {
+    let User { tenant, id, .. } = user;
+    let is_unrecorded = state.cluster_version() >= SINCE_CLUSTER_VERSION
+        && state.person(tenant, id).is_some()
+        && !state.signs_in_here(tenant, id);
+    app.settings.issuers.iter().find_map(Issuer::provider).filter(|_| is_unrecorded)
 }
 
 /// The issuer URLs of all configured providers.

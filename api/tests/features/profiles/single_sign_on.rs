@@ -282,6 +282,26 @@ async fn an_id_belongs_to_its_first_provider_for_sign_ins_and_bearer_tokens() {
 }
 
 #[tokio::test]
+async fn a_later_provider_does_not_get_the_id_of_a_user_who_has_only_sent_bearer_tokens() {
+    let [staff, parents] = ["https://id.example.org", "https://id.example.com"].map(MockProvider::new);
+    let mut world = World::with(Settings { issuers: vec![staff.with_keys()], ..settings(&[]) });
+    let meeting = json!({"meeting_name": "Staff only"});
+    let created = world.ask("POST", "/api/meeting", Some(&staff.token("ada", "default")), Some(&meeting)).await;
+    assert!(created.status.is_success(), "{}", created.text);
+
+    world.settings.providers = vec![parents.registered()];
+    world.router = world.server().router();
+    assert_eq!(cause(&Browser::default().sign_in(&world, &parents).await), "reserved_id");
+
+    world.settings.issuers.push(parents.with_keys());
+    world.router = world.server().router();
+    for (provider, sub, expected) in [(&parents, "ada", "INVALID_TOKEN"), (&staff, "ada", ""), (&parents, "bob", "")] {
+        let answer = world.ask("GET", "/api/me", Some(&provider.token(sub, "default")), None).await;
+        assert_eq!(answer.code(), expected, "{} {sub}", provider.issuer);
+    }
+}
+
+#[tokio::test]
 async fn a_wrong_state_is_refused() {
     let (world, provider, mut browser) = scene();
     let foreign = Browser::default().visit(&world, &provider).await;
