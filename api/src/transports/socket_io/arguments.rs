@@ -190,7 +190,9 @@ mod tests {
 
     #[test]
     fn user_input_stays_plain_text() {
-        for text in [r#"{"port": 4500}"#, "{}", "{ oh", "[1, 2]", "\"hi\"", "null", "Lunch (to: be confirmed)"] {
+        for text in
+            [r#"{"port": 4500}"#, "{}", "{ oh", "[1, 2]", "\"hi\"", "null", "123", "true", "Lunch (to: be confirmed)"]
+        {
             assert_eq!(message(&json!([text])), Ok(json!({"message": text})));
         }
         let quoted = json!({"message": r#"{"message": "psst", "to": "participant_2"}"#});
