@@ -1,8 +1,10 @@
 //! The requests that a platform gets after a meeting.
 
+use std::sync::Arc;
+
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use plenary_directory::directory::Directory;
-use plenary_directory::state::Command;
+use plenary_directory::state::{Command, ObjectCommand, State};
 use serde_json::{Value, json};
 
 use super::platform::{Platform, STUDENT, TEACHER};
@@ -100,6 +102,22 @@ async fn administrators_see_a_refused_callback_and_retry_it() {
     as_admin(lms.world(), "POST", "jobs/retry", json!({"queue": "callbacks"})).await;
     let state = lms.state();
     assert!(state.callbacks().all(|(_, one)| one.due_at <= Some(state.now()) || one.attempts > 1));
+}
+
+#[tokio::test]
+async fn a_restored_cluster_sends_no_callback_until_the_takeover() {
+    let lms = Platform::new().await;
+    lms.create(ENDED).await;
+    let mut state = State::clone(&lms.state());
+    state.separate("original".to_owned(), "copy".to_owned(), None);
+    lms.world().directory.restore(Arc::new(state));
+    lms.end().await;
+    let state = lms.state();
+    let due_at = state.callbacks().find_map(|(_, one)| one.due_at).unwrap();
+    assert_eq!((state.due_callbacks(due_at).count(), lms.site.urls().len()), (0, 0));
+    lms.propose(Command::Object(ObjectCommand::TakeOver)).await;
+    lms.delivered().await;
+    assert_eq!(lms.site.urls().len(), 1);
 }
 
 #[tokio::test]

@@ -79,14 +79,13 @@ pub(crate) async fn run(app: App) {
     }
 }
 
-/// The first due callback of each meeting that is not `busy`; nothing unless this node is the leader, or while a
-/// restored cluster awaits the takeover.
+/// The first due callback of each meeting that is not `busy`; nothing unless this node is the leader.
 fn due(app: &App, busy: &BTreeSet<MeetingId>) -> Vec<(MeetingId, Callback)> {
     let (state, status, now) = (app.directory().read_local(), app.directory().status(), app.services.clock.now());
-    if !status.quorum || status.leader != Some(status.node) || state.awaits_takeover() {
+    if !status.quorum || status.leader != Some(status.node) {
         return Vec::new();
     }
-    let due = state.callbacks().filter(|(id, one)| one.due_at.is_some_and(|at| at <= now) && !busy.contains(id));
+    let due = state.due_callbacks(now).filter(|(id, _)| !busy.contains(id));
     let mut due: Vec<_> = due.map(|(meeting, one)| (meeting, one.clone())).collect();
     due.dedup_by_key(|(meeting, _)| *meeting);
     // The retries for an unreachable platform must not hold up the other platforms.

@@ -45,6 +45,12 @@ impl State {
         self.callbacks.iter().map(|((meeting, _), callback)| (*meeting, callback))
     }
 
+    /// The callbacks to send at `now`. There are none while a restored cluster awaits the takeover.
+    pub fn due_callbacks(&self, now: Timestamp) -> impl Iterator<Item = (MeetingId, &Callback)> {
+        let is_held = self.awaits_takeover();
+        self.callbacks().filter(move |(_, one)| !is_held && one.due_at.is_some_and(|at| at <= now))
+    }
+
     pub(super) fn queue_callbacks(&mut self, meeting: MeetingId, wanted: &[(CallbackKind, String)]) {
         for (kind, url) in wanted.iter().cloned() {
             let (due_at, queued_at) = (Some(self.now), self.records_jobs().then_some(self.now));
