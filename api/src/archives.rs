@@ -8,6 +8,7 @@ mod packing;
 mod splitting;
 mod subject;
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +18,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{FutureExt, StreamExt, TryStreamExt, stream};
 use plenary_directory::changes::Changes;
 use plenary_directory::directory::{Directory, ProposeError, RaftStatus, ReadError, Written};
-use plenary_directory::model::{Author, MeetingId, StoredObject, Timestamp};
+use plenary_directory::model::{Author, MeetingId, ParticipantId, StoredObject, Timestamp};
 use plenary_directory::state::{ArchiveCommand, ArchiveObject, Command, Content, Need, Rejection, SegmentKind, State};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::spawn_blocking;
@@ -48,6 +49,9 @@ const BYTES_PER_SECOND: u64 = 500_000;
 
 /// The number of segments of one series that are fetched concurrently.
 const FETCHES_IN_FLIGHT: usize = 8;
+
+/// The participant records of one person.
+pub(crate) type Person = Arc<BTreeSet<ParticipantId>>;
 
 /// What a task does if the archives that it asks for can't be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -250,7 +254,7 @@ impl Archives {
     ) -> Result<T, ProposeError> {
         let state = self.directory.read_local();
         let kinds = state.kinds_for(meeting, need);
-        let find = self.find(state, meeting, &kinds);
+        let find = self.find(state, meeting, &kinds, None);
         let found = match if_unreadable {
             IfUnreadable::ContinueSoon => timeout(SHORT_DEADLINE, find).await.unwrap_or(Err(UNREADABLE)),
             IfUnreadable::Fail | IfUnreadable::Continue => find.await,
@@ -261,6 +265,20 @@ impl Archives {
             Err(_) => Subject::without_archives(meeting, self.directory.read_local()),
         };
         Ok(subject.scope(work).await)
+    }
+
+    /// Like [`Directory::with_meeting`] for all content. A large series can lack what is [not the person's](Content::narrowed_to).
+    pub(crate) async fn with_content_of(
+        &self,
+        state: &Arc<State>,
+        meeting: MeetingId,
+        person: &Person,
+    ) -> Result<Arc<State>, ProposeError> {
+        let state = Arc::clone(state.whole());
+        // The participant records of a whole archive are not known yet.
+        let only = state.archive(meeting).is_none().then_some(person);
+        let kinds = state.kinds_for(meeting, Need::Everything);
+        Ok(Box::pin(self.find(state, meeting, &kinds, only)).await?.view(meeting))
     }
 
     /// Drops the content that has not been read recently.
@@ -274,6 +292,7 @@ impl Archives {
         mut state: Arc<State>,
         meeting: MeetingId,
         kinds: &[SegmentKind],
+        only: Option<&Person>,
     ) -> Result<Found, ProposeError> {
         for _ in 0..ATTEMPTS {
             let archives = state.archives_with(meeting, kinds);
@@ -282,7 +301,7 @@ impl Archives {
             }
             let outdated: Vec<ArchiveObject> = archives.iter().filter(|one| state.is_outdated(one)).cloned().collect();
             let size = archives.iter().map(|one| one.object.size).sum();
-            let load = self.cache.get_or_load(&archives, size, Box::pin(self.load(&archives)));
+            let load = self.load_shared(&archives, size, only);
             state = if state.are_left_to_leader(&outdated) {
                 // It is not known yet which pieces of a whole archive will be needed.
                 if state.archive(meeting).is_some() {
@@ -336,18 +355,31 @@ impl Archives {
 
     /// Loads an archive without the cache.
     async fn load_one(&self, archive: &ArchiveObject) -> Result<Content, ProposeError> {
-        let load = self.load(std::slice::from_ref(archive));
+        let load = self.load(std::slice::from_ref(archive), None);
         timeout(deadline(archive.object.size), load).await.ok().flatten().ok_or(UNREADABLE)
     }
 
-    async fn load(&self, archives: &[ArchiveObject]) -> Option<Content> {
+    /// Loads archives of `size` bytes through the cache. If they exceed it, and `only` one person's content is needed, each
+    /// is narrowed to that before the next is decoded.
+    async fn load_shared(&self, archives: &[ArchiveObject], size: u64, only: Option<&Person>) -> Option<Arc<Content>> {
+        if only.is_none() || size <= u64::from(cache::BYTES) {
+            return self.cache.get_or_load(archives, size, Box::pin(self.load(archives, None))).await;
+        }
+        let _permit = self.cache.permit(size).await;
+        Box::pin(self.load(archives, only)).await.map(Arc::new)
+    }
+
+    async fn load(&self, archives: &[ArchiveObject], only: Option<&Person>) -> Option<Content> {
         let fetches: Vec<_> = archives.iter().map(|one| self.fetch(one)).collect();
         let mut fetched = stream::iter(fetches).buffered(FETCHES_IN_FLIGHT);
         let mut all: Option<Content> = None;
         for archive in archives {
-            let (bytes, object) = (fetched.next().await??, archive.object.clone());
+            let (bytes, object, only) = (fetched.next().await??, archive.object.clone(), only.cloned());
             let add = move || {
-                let content = Content::decode(&object, &bytes)?;
+                let mut content = Content::decode(&object, &bytes)?;
+                if let Some(person) = only {
+                    content = content.narrowed_to(&person);
+                }
                 let Some(mut all) = all else { return Some(content) };
                 all.append(&content);
                 Some(all)
@@ -382,7 +414,7 @@ impl Archives {
     /// it promises.
     async fn with_current_subject(&self, state: Arc<State>) -> Arc<State> {
         let Some((meeting, kinds)) = Subject::to_reload(&state) else { return Subject::view(state) };
-        match Box::pin(self.find(Arc::clone(&state), meeting, &kinds)).await {
+        match Box::pin(self.find(Arc::clone(&state), meeting, &kinds, None)).await {
             Ok(found) => Subject::update(found),
             Err(_) => Subject::view(state),
         }
@@ -438,7 +470,7 @@ impl Directory for Archives {
     ) -> BoxFuture<'_, Result<Arc<State>, ProposeError>> {
         Box::pin(async move {
             let state = state.whole();
-            Ok(self.find(Arc::clone(state), meeting, &state.kinds_for(meeting, need)).await?.view(meeting))
+            Ok(self.find(Arc::clone(state), meeting, &state.kinds_for(meeting, need), None).await?.view(meeting))
         })
     }
 

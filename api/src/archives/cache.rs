@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 /// The total size in bytes of the archives that are cached, and of those that are being loaded. Decoded content takes
 /// about ten times as much memory. Archives that requests are using can exceed it.
-const BYTES: u32 = 4 * 1024 * 1024;
+pub(super) const BYTES: u32 = 4 * 1024 * 1024;
 
 /// The size that an archive counts as at least, in bytes. It limits the number of entries and of concurrent loads.
 const MIN_BYTES: u32 = 16 * 1024;

@@ -18,6 +18,7 @@ use uuid::Uuid;
 use super::content::{Entries, lists_of};
 use super::view::{PersonalData, UserRecords};
 use crate::app::App;
+use crate::archives::Person;
 use crate::features::accounts::view::{ApiKeyView, InvitationView};
 use crate::features::audit::archives;
 use crate::features::audit::view::AuditEntryView;
@@ -70,6 +71,8 @@ struct Export {
     app: App,
     /// All user ids of the person, the current one first.
     ids: Vec<UserId>,
+    /// The person's participant records in resident meetings.
+    person: Person,
     recipient: Recipient,
     /// One snapshot of the state, so that all chunks about resident meetings come from the same revision.
     state: Arc<State>,
@@ -100,6 +103,7 @@ pub(crate) async fn export(
     let export = Export {
         app,
         ids: Vec::new(),
+        person: Person::default(),
         recipient,
         state,
         loaded: None,
@@ -161,10 +165,13 @@ impl Export {
                 resident.flat_map(|(meeting, id)| lists().map(move |(name, _)| (name, meeting, id))).collect();
             let series = state.participants_of(&identity).map(|one| one.meeting).filter(|id| has_archives(&state, *id));
             let archives: BTreeSet<MeetingId> = state.archives_of(&identity).chain(series).collect();
-            (identity, found, meetings, archives)
+            let person: BTreeSet<ParticipantId> = state.participants_of(&identity).map(|one| one.id).collect();
+            (identity, found, meetings, archives, person)
         };
-        let (mut identity, mut found, meetings, archives) = app.exports.run_for(owner.to_owned(), in_memory).await?;
+        let (mut identity, mut found, meetings, archives, person) =
+            app.exports.run_for(owner.to_owned(), in_memory).await?;
         self.ids = identity.users().collect();
+        self.person = Arc::new(person);
         for meeting in archives {
             self.load(meeting).await?;
             let search = move || {
@@ -261,10 +268,7 @@ impl Export {
     }
 
     async fn load(&mut self, meeting: MeetingId) -> Result<(), ProposeError> {
-        self.loaded = Some((
-            meeting,
-            self.app.directory().with_meeting(Arc::clone(&self.state), meeting, Need::Everything).await?,
-        ));
+        self.loaded = Some((meeting, self.app.archives.with_content_of(&self.state, meeting, &self.person).await?));
         Ok(())
     }
 

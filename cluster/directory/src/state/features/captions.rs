@@ -161,7 +161,7 @@ impl FeatureCommand for CaptionCommand {
 
     fn need(&self) -> Need {
         match self {
-            Self::Delete { .. } => Need::ALL_TEXTS,
+            Self::Delete { participant, .. } => participant.map_or(Need::CAPTIONS_TO_DELETE, Need::texts_of),
             Self::Correct { recording, .. } => Need::texts(*recording),
             Self::Add { .. } | Self::SetLive { .. } | Self::AssignRecognizer { .. } | Self::Permit { .. } => {
                 Need::Nothing

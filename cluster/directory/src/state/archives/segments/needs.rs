@@ -1,6 +1,7 @@
 //! Which segments a read, a command or the leader's background work needs.
 
-use crate::model::{FileId, MeetingId, RecordingId, Timestamp, WhiteboardId};
+use super::people::Named;
+use crate::model::{FileId, MeetingId, ParticipantId, RecordingId, Timestamp, WhiteboardId};
 use crate::state::content::{ContentKind, Hold, SegmentKind, Split};
 use crate::state::{ArchiveObject, State};
 
@@ -12,6 +13,10 @@ pub enum Need {
     All(SegmentKind),
     /// All content of these kinds.
     Kinds(&'static [ContentKind]),
+    /// All content of the kinds that the function finds necessary.
+    Chosen(fn(&State, MeetingId) -> &'static [ContentKind]),
+    /// The content of these kinds that [names](super::people) a participant.
+    Naming(ParticipantId, &'static [ContentKind]),
     /// What the function finds necessary for the entry with this id. An entry needs no segment while it is resident.
     Entry(fn(&State, MeetingId, u128) -> Option<SegmentKind>, u128),
     /// The record of a file, and the message with which it was sent.
@@ -30,7 +35,10 @@ impl State {
             Need::Nothing => return Vec::new(),
             Need::Everything => return self.kinds_for(id, Need::Kinds(ContentKind::ALL)),
             Need::All(kind) => vec![kind],
-            Need::Kinds(kinds) => kinds.iter().flat_map(|kind| kind.segment_kinds(self, id)).collect(),
+            Need::Kinds(kinds) | Need::Naming(_, kinds) => {
+                kinds.iter().flat_map(|kind| kind.segment_kinds(self, id)).collect()
+            }
+            Need::Chosen(choose) => return self.kinds_for(id, Need::Kinds(choose(self, id))),
             Need::Entry(segment_of, entry) => segment_of(self, id, entry).into_iter().collect(),
             Need::File(file) => self.segments_of_file(id, file),
             Need::Whiteboard(whiteboard) => {
@@ -55,7 +63,15 @@ impl State {
     /// The archives that must be read or restored for a need.
     #[must_use]
     pub fn archives_for(&self, meeting: MeetingId, need: Need) -> Vec<ArchiveObject> {
-        self.archives_with(meeting, &self.kinds_for(meeting, need))
+        let mut all = self.archives_with(meeting, &self.kinds_for(meeting, need));
+        if let Need::Naming(who, _) = need {
+            all.retain(|one| {
+                self.segments
+                    .get(&(meeting, one.sealed))
+                    .is_none_or(|segment| segment.may_name(Named::Participant(who)))
+            });
+        }
+        all
     }
 
     /// Whether a segment can hold content of this kind from `time` or later.

@@ -3,6 +3,7 @@
 //! A person is stored as a hash of 32 bits, so these functions must never change. A collision only restores a segment in vain.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::Segment;
 use crate::model::{MeetingId, ObjectId, ParticipantId, UserId};
@@ -45,6 +46,24 @@ pub(super) fn people_in(rows: &State) -> Option<Box<[u32]>> {
     }
     all_segments().flat_map(|segments| (segments.names)(rows)).for_each(add);
     (people.len() <= PEOPLE_MAX).then(|| people.into_iter().collect())
+}
+
+impl Content {
+    /// Drops the rows of captions, edits of notes and drawings in which none of these participants has a part. Chat stays,
+    /// because replies, reactions and files are read with other people's messages.
+    #[must_use]
+    pub fn narrowed_to(self, people: &BTreeSet<ParticipantId>) -> Self {
+        let Self(mut rows) = self;
+        let is_theirs = |who: Option<ParticipantId>| who.is_some_and(|who| people.contains(&who));
+        let captions =
+            rows.captions.iter().filter(|(_, all)| all.iter().any(|one| is_theirs(one.participant.or(one.writer))));
+        rows.captions = captions.map(|(key, all)| (*key, Arc::clone(all))).collect();
+        let edits = rows.notes_edits.iter().filter(|(_, all)| all.iter().any(|edit| is_theirs(edit.author)));
+        rows.notes_edits = edits.map(|(key, all)| (*key, Arc::clone(all))).collect();
+        let elements = rows.whiteboard_elements.iter().filter(|(_, one)| people.iter().any(|who| one.is_by(*who)));
+        rows.whiteboard_elements = elements.map(|(key, one)| (key.clone(), one.clone())).collect();
+        Self(rows.with_rebuilt_index())
+    }
 }
 
 impl ArchiveCommand {

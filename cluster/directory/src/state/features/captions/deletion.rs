@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::model::{Caption, MeetingId, Participant, ParticipantId, Recording};
 use crate::state::content::{ANONYMOUS, Recorded};
-use crate::state::{Applied, EventKind, Job, Queue, RecordingRejection, Rejection, State};
+use crate::state::{Applied, EventKind, Job, Queue, RecordingRejection, Rejection, SegmentKind, State};
 
 impl State {
     /// Changes or deletes the selected captions of a meeting. `change` returns the replacement, or `None` to delete.
@@ -60,6 +60,10 @@ impl State {
             return Err(RecordingRejection::Held.into());
         }
         self.remove_captions(meeting, is_selected);
+        if participant.is_none() && self.has_archived(meeting, SegmentKind::Captions) {
+            self.delete_segments_of(meeting, SegmentKind::Captions);
+            self.emit_once(EventKind::CaptionsChanged { meeting });
+        }
         self.note_deleted_captions(meeting, participant);
         let recordings = self.recordings(meeting).filter(|_| participant.is_none());
         for job in recordings.map(|one| Job::of_recording(Queue::Transcripts, one)).collect::<Vec<Job>>() {

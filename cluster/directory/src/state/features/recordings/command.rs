@@ -312,7 +312,7 @@ impl FeatureCommand for RecordingCommand {
     #[expect(clippy::wildcard_enum_match_arm, reason = "the others touch no content of past occurrences")]
     fn need(&self) -> Need {
         match self {
-            Self::Erase { .. } => Need::ALL_TEXTS,
+            Self::Erase { participant, .. } => Need::texts_of(*participant),
             Self::Delete { recording, .. } | Self::Purge { recording, .. } => Need::texts(*recording),
             // The end of a hold deletes what it has kept of erased people.
             Self::Update { patch, .. } if patch.is_held == Some(false) => Need::Everything,

@@ -1,6 +1,6 @@
 //! The life cycle of recordings, with their parts and their proofs of consent.
 
-use crate::model::{MeetingId, Recording, RecordingId, Timestamp};
+use crate::model::{MeetingId, ParticipantId, Recording, RecordingId, Timestamp};
 use crate::state::content::expiry::{Ends, Inventory};
 use crate::state::content::{Archiving, Audience, ContentKind, Declaration, Erasure, Expiry, Hold, Limit, tables};
 use crate::state::{Action, Need, State};
@@ -48,8 +48,16 @@ pub(crate) const CONTENT: Declaration = Declaration {
 const TEXTS: &[ContentKind] = &[ContentKind::Captions, ContentKind::Summaries];
 
 impl Need {
-    /// The captions and summaries of a meeting.
-    pub(crate) const ALL_TEXTS: Self = Self::Kinds(TEXTS);
+    /// What the deletion of all captions needs. Their segments are dropped unread, unless a hold may cover some.
+    pub(crate) const CAPTIONS_TO_DELETE: Self = Self::Chosen(|state, meeting| {
+        let is_read = state.cluster_version() < 7 || state.recordings(meeting).any(|one| one.is_held);
+        if is_read { TEXTS } else { &[ContentKind::Summaries] }
+    });
+
+    /// The captions of a participant, and the summaries that were made from them.
+    pub(crate) const fn texts_of(participant: ParticipantId) -> Self {
+        Self::Naming(participant, TEXTS)
+    }
 
     /// The captions of a recording.
     #[must_use]

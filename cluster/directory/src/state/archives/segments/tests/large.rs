@@ -3,7 +3,7 @@
 use super::super::{ARCHIVE_BYTES_MAX, SEGMENT_BYTES};
 use super::*;
 use crate::model::MeetingStatus;
-use crate::state::{CaptionWriter, MeetingPatch, SegmentKind, Selection, SplitPlan, Splitter};
+use crate::state::{CaptionCommand, CaptionWriter, MeetingPatch, SegmentKind, Selection, SplitPlan, Splitter};
 
 /// The size of each message and of each document of notes.
 const TEXT_BYTES: usize = 6_000;
@@ -172,6 +172,56 @@ fn the_archived_entries_of_a_series_never_close_its_list_and_none_is_dropped() {
     assert_eq!([class.log.run(ten()), class.log.run(ten())], [Applied::Done, refused(Rejection::ShareOfListUsed)]);
     class.restore_for(Need::Everything);
     assert_eq!(class.log.state.caption_count(SERIES), 50);
+}
+
+/// A series with two archived occurrences. Bob has a caption in the first, and cyd in the second.
+fn two_captioned_occurrences() -> Class {
+    let mut class = Class::new(7);
+    assert_eq!(class.log.run(captions::write(1, 2, "Zyxomma")), Applied::Done);
+    class.end();
+    class.start();
+    assert_eq!(class.log.run(captions::write(1, 3, "Good morning")), Applied::Done);
+    class.end();
+    assert_eq!(class.log.state.archives_with(SERIES, &[SegmentKind::Captions]).len(), 2);
+    class
+}
+
+#[test]
+fn deleting_a_speakers_captions_needs_only_the_segments_that_name_them() {
+    let (meeting, participant) = (SERIES, person(2));
+    for command in [
+        Command::Caption(CaptionCommand::Delete { meeting, participant: Some(participant) }),
+        Command::Recording(RecordingCommand::Erase { meeting, participant }),
+    ] {
+        let mut class = two_captioned_occurrences();
+        assert_eq!(class.log.state.archives_for(SERIES, command.need()).len(), 1);
+        class.restore_for(command.need());
+        assert_eq!(class.log.run(command), Applied::Done);
+        let view = class.view();
+        assert_eq!(view.captions(SERIES).map(|(_, one)| one.text.as_str()).collect::<Vec<_>>(), ["Good morning"]);
+    }
+}
+
+#[test]
+fn deleting_all_captions_drops_their_segments_unread() {
+    let mut class = two_captioned_occurrences();
+    let delete = Command::Caption(CaptionCommand::Delete { meeting: SERIES, participant: None });
+    assert_eq!(class.log.run(delete), Applied::Done);
+    assert_eq!(class.view().captions(SERIES).count(), 0);
+}
+
+#[test]
+fn narrowed_segments_keep_the_persons_content_and_all_chat() {
+    let mut class = Class::large(7);
+    class.end();
+    let (mut all, bob) = (Content(State::default()), std::collections::BTreeSet::from([person(2)]));
+    for ArchiveObject { object, .. } in class.log.state.archives_for(SERIES, Need::Everything) {
+        all.append(&Content::decode(&object, class.objects.get(&object)).unwrap().narrowed_to(&bob));
+    }
+    let view = Arc::new(class.log.state.clone()).with_segments(&all);
+    let authors: Vec<_> = view.notes_edits.values().flat_map(|edits| edits.iter()).map(|edit| edit.author).collect();
+    assert_eq!(authors, [Some(person(2))]);
+    assert_eq!((view.captions(SERIES).count(), view.messages(SERIES).count()), (0, 12));
 }
 
 #[test]
