@@ -8,7 +8,7 @@ import { endMeeting, eventually, join, newPage, signedIn, visit } from './lib/br
 import { crowd } from './lib/crowd.mjs';
 import { drawnScreen } from './lib/devices.mjs';
 import { inspect } from './lib/inspect.mjs';
-import { ask as askHosts, chooseFromMore, CHORDS, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, vote } from './lib/panels.mjs';
+import { ask as askHosts, chooseFromMore, CHORDS, closePanel, hasFocus, knock, openPanel, personRow, pressShortcut, say, showsMessages, startPoll, tabTo, vote } from './lib/panels.mjs';
 import { scaleFor } from './lib/pictures.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
@@ -136,15 +136,6 @@ test('a page in Arabic runs from right to left, without violations', async () =>
 async function press(page, ...keys) {
   for (const key of keys) await page.keyboard.press(key);
   await eventually(`something has the focus after ${keys.join(', ')}`, page, () => document.activeElement !== document.body);
-}
-
-/** Presses Tab until an element has the focus. */
-async function tabTo(page, selector) {
-  await page.locator(selector).first().waitFor();
-  for (let presses = 0; !(await page.evaluate((wanted) => document.activeElement.matches(wanted), selector)); presses++) {
-    assert.ok(presses < 60, `Tab doesn't reach ${selector}`);
-    await page.keyboard.press('Tab');
-  }
 }
 
 test('a whole meeting works by keyboard, at 200 % zoom', async () => {

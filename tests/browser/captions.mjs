@@ -88,7 +88,9 @@ test('people read what is said on another node while it is said, and find it in 
   await pressShortcut(ada, 'o');
   await ada.getByTestId('start-recording').click();
   await ada.locator('[data-testid=recording-indicator][data-state=active]').waitFor();
-  const stored = () => received.filter((caption) => caption.id !== undefined);
+  // The transcript leaves out a sentence that began before the recording.
+  const since = new Date().toISOString();
+  const stored = () => received.filter(({ id, start }) => id !== undefined && start >= since);
   await until('the whole text is stored', () => ['faster', 'announcement'].every((word) => stored().some(has(word))));
   // A busy node shows sentences only when they are complete.
   const isDraftOf = (complete) => (one) => one.interim && one.at < complete.at && one.start >= complete.start && one.end <= complete.end;

@@ -270,7 +270,7 @@ test('a series of five lectures', { timeout: 600_000 }, async (t) => {
 /** A learning platform opens a room, in which each person has a node of their own. */
 async function openRoom() {
   const { nodes } = shared.cluster;
-  const { key } = await post(nodes[0].origin, '/api/keys', { name: 'Moodle', application: 'moodle', platform: 'bigbluebutton' }, await tokenOf('root', '--type', 'admin'));
+  const { key } = await post(nodes[0].origin, '/api/keys', { name: 'Moodle', application: 'moodle', platform: 'bigbluebutton', trust_user_ids: true }, await tokenOf('root', '--type', 'admin'));
   const platform = ({ origin }) => bbb.api(`${origin}/bigbluebutton/`, key);
   await bbb.http(platform(nodes[0]).administration.create('Optics', 'optics', { record: true, moderatorPW: 'teach', attendeePW: 'learn' }));
   const pages = [];

@@ -6,7 +6,7 @@ import { join as joinPath } from 'node:path';
 import { test } from 'node:test';
 
 import { eventually, hasShown, join, leave, moves, newPage, receivesMedia, signedIn, until, visit } from './lib/browser.mjs';
-import { hasFocus, openPanel, pressShortcut } from './lib/panels.mjs';
+import { hasFocus, openPanel, pressShortcut, tabTo } from './lib/panels.mjs';
 import { post } from './lib/rest.mjs';
 import { useCluster } from './lib/stage.mjs';
 import { reportDuration } from './lib/times.mjs';
@@ -56,7 +56,8 @@ test('who agrees is recorded, whatever happens to the nodes, and can play it at 
   const bob = await join(await visitNode(1), 'Bob');
 
   await pressShortcut(ada, 'o');
-  await hasFocus(ada, '[data-testid=start-recording]');
+  await hasFocus(ada, 'dialog h2');
+  await tabTo(ada, '[data-testid=start-recording]');
   await ada.keyboard.press('Enter');
   await hasFocus(ada, 'main');
   await Promise.all([isRecorded(ada, 'active'), isRecorded(bob, 'active')]);

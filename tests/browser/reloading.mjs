@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { eventually, join, launch, leave, receivesMedia, reload, signedIn, until, visit } from './lib/browser.mjs';
 import { launchFirefox } from './lib/firefox.mjs';
 import { addInterface } from './lib/network.mjs';
-import { chooseFromMore, CHORDS, isInCall } from './lib/panels.mjs';
+import { chooseFromMore, CHORDS, isInCall, pressShortcut } from './lib/panels.mjs';
 import { startDev } from './lib/process.mjs';
 import { ask, post } from './lib/rest.mjs';
 import { byId, click, says } from './lib/steps.mjs';
@@ -65,7 +65,7 @@ for (const name of ['Chromium', 'Firefox']) {
     const states = () => changes.flatMap(({ member }) => (member?.id === id ? [member] : []));
     await asHost('PUT', `/participants/${id}/spotlight`);
     await click(ada, 'camera');
-    await ada.keyboard.press(CHORDS.hand);
+    await pressShortcut(ada, CHORDS.hand);
     const before = await until('Bob sees the hand and the spotlight', () => states().find((one) => one.hand_raised_at && one.spotlighted_at));
 
     changes.length = 0;

@@ -159,6 +159,7 @@ test('a recording gets a transcript and a summary', { timeout: 300_000 }, async 
     await click(page, 'edit-recording');
     await click(page, 'cut-before');
     await eventually('the edited summary is gone', page, () => !document.body.textContent.includes('The exam is in May.'));
+    await says(page, 'edit-saved', 'The summary was withdrawn');
     await withSummary(sam, () => sam.reload());
     assert.deepEqual([await has(sam, '[data-testid=summary]'), page.faults, ada.faults, sam.faults], [false, [], [], []]);
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
 import { eventually, hasShown, join, launch, signedIn, until, visit } from './lib/browser.mjs';
-import { hasFocus, pressShortcut } from './lib/panels.mjs';
+import { hasFocus, pressShortcut, tabTo } from './lib/panels.mjs';
 import { startNode } from './lib/process.mjs';
 import { areEqual, shows } from './lib/whiteboards.mjs';
 
@@ -67,7 +67,8 @@ test('what somebody puts on a new whiteboard reaches a phone', async (t) => {
 
   await t.test('the keyboard opens it, and the focus stays on the page', async () => {
     await pressShortcut(ada, 'd');
-    await hasFocus(ada, '[data-testid=new-whiteboard]');
+    await hasFocus(ada, 'dialog h2');
+    await tabTo(ada, '[data-testid=new-whiteboard]');
     await ada.keyboard.press('Enter');
     await Promise.all([shows(ada, 'Ada', 0), shows(eve, 'Eve', 0), hasFocus(ada, 'main')]);
     await ada.getByRole('button', { name: 'Editor menu' }).waitFor();

@@ -1,4 +1,6 @@
 // What people do in the panels of a call: the chat, the list of people, polls and questions.
+import assert from 'node:assert/strict';
+
 import { eventually } from './browser.mjs';
 
 export const PANEL_KEYS = { people: 'p', chat: 'c', activities: 'a', captions: 't', host: 'k', breakouts: 'r' };
@@ -16,6 +18,15 @@ export async function pressShortcut(page, key) {
 
 /** Waits until an element that matches a selector has the focus. */
 export const hasFocus = (page, selector) => eventually(`${selector} has the focus`, page, (expected) => document.activeElement.matches(expected), selector);
+
+/** Presses Tab until an element has the focus. */
+export async function tabTo(page, selector) {
+  await page.locator(selector).first().waitFor();
+  for (let presses = 0; !(await page.evaluate((wanted) => document.activeElement.matches(wanted), selector)); presses++) {
+    assert.ok(presses < 60, `Tab doesn't reach ${selector}`);
+    await page.keyboard.press('Tab');
+  }
+}
 
 /** Opens a panel, unless it is open. */
 export async function openPanel(page, name) {

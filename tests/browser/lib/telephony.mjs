@@ -25,6 +25,8 @@ export const STRANGER = '192.0.2.99';
 /** The providers' addresses. Each is a trunk, which is named after its transport. */
 const PROVIDERS = { udp: '192.0.2.5', tcp: '192.0.2.6', tls: '192.0.2.7' };
 const NODES = ['192.0.2.11', '192.0.2.12', '192.0.2.13'];
+/** The addresses above are not private, so the HTTP port serves them no metrics. */
+const METRICS_PORT = 4502;
 const BRIDGE = 'bridge0';
 const DOMAIN = 'meet.test';
 
@@ -151,7 +153,7 @@ class Node {
     for (const words of [`address add ${address}/24 dev card0`, 'link set card0 up', 'route add default dev card0']) ip(words, there);
     const home = await folder(address);
     await writeFile(join(home, 'plenary.toml'), `data_dir = "${home}/data"
-      http = { listen = "${address}:4500", warm_standby = false }
+      http = { listen = "${address}:4500", metrics_listen = "${address}:${METRICS_PORT}", warm_standby = false }
       tls = { domain = "${DOMAIN}", certificate = "${certificate}", key = "${key}" }
       control.listen = "${address}:4510"
       media_link.listen = "${address}:4511"
@@ -213,7 +215,7 @@ class Node {
 
   /** The sum of the series that have this label. */
   async metric(name, label = '') {
-    const lines = (await (await fetch(`${this.origin}/metrics`)).text()).split('\n');
+    const lines = (await (await fetch(`http://${this.address}:${METRICS_PORT}/metrics`)).text()).split('\n');
     return lines.filter((line) => line.split(/[{ ]/u)[0] === name && line.includes(label)).reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
   }
 
