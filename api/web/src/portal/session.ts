@@ -80,15 +80,28 @@ export function signIn(): void {
   location.replace(`${ROOT}login`);
 }
 
+/** The next user of this browser must not get the background images. A blur takes their place, which still hides the room. */
+function forgetOwnImages(): void {
+  if (loadPrefs().background.startsWith('own-')) savePrefs({ background: 'strong' });
+  try {
+    // Not imported from `own-images.ts`, which would add a shared chunk to the first page's list of files.
+    indexedDB.deleteDatabase('plenary.backgrounds');
+  } catch {
+    // Storage is disabled, so there are none.
+  }
+}
+
 /** Forgets a session that the server has ended. The secrets of encrypted meetings stay, as they may be the only copy. */
 export function forgetSession(): void {
   forgetMeeting(LINK_SCOPE);
+  forgetOwnImages();
   savePrefs(SIGNED_OUT);
 }
 
 /** Signs out here, and at the identity provider if it offers that. */
 export async function signOut(): Promise<void> {
   forgetLinkToken();
+  forgetOwnImages();
   const atProvider = await new Api(ROOT).signOut();
   savePrefs(SIGNED_OUT);
   forgetSecrets();

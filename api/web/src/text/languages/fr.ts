@@ -118,7 +118,7 @@ export const call: CallTexts = {
   },
   returning: {
     title: 'Vous avez déjà rejoint cette réunion\u202f?',
-    hint: 'Quelqu’un a rejoint cette réunion depuis ce navigateur. Si c’était vous, gardez la même identité pour conserver votre rôle, vos votes, vos messages et vos enregistrements.',
+    hint: 'Quelqu’un a rejoint cette réunion depuis ce navigateur. Si c’était vous, continuez pour conserver votre rôle, vos votes, vos messages et vos enregistrements.',
     continueAs: (name) => `Continuer sous le nom ${name}`,
     joinAsOther: 'Rejoindre sous une autre identité',
     other: 'Ce n’est pas moi',
@@ -140,7 +140,7 @@ export const call: CallTexts = {
     noWebRtcHint: 'WebRTC est désactivé ou absent. Activez-le ou utilisez un autre navigateur.',
     accountNeeded: 'Connectez-vous pour rejoindre cette réunion',
     accountNeededHint:
-      'Elle n’est pas ouverte aux invités sans compte. Si vous avez reçu une invitation par e-mail, ouvrez le lien qu’elle contient.',
+      'Elle n’est pas ouverte aux invités sans compte. Si vous avez reçu une invitation par e-mail, ouvrez son lien.',
     otherAccountHint:
       'Votre compte n’y a pas accès. Utilisez un compte de l’organisation de l’hôte ou demandez une invitation.',
     invitedSignIn: 'Vous avez une invitation\u202f? Connectez-vous',
@@ -220,11 +220,11 @@ export const call: CallTexts = {
       off: 'Les autres entendent les bruits qui vous entourent.',
       browser: 'Votre navigateur atténue les bruits continus, comme celui d’un ventilateur.',
       neural:
-        'Sur votre appareil, un réseau de neurones atténue la plupart des bruits, y compris ceux du clavier. La batterie est davantage sollicitée.',
+        'Sur votre appareil, un réseau de neurones atténue la plupart des bruits, même du clavier. Cela utilise plus de batterie.',
     },
     failures: {
       unavailable: 'Impossible de démarrer la suppression renforcée du bruit.',
-      overloaded: 'Votre appareil est trop sollicité pour la suppression renforcée du bruit.',
+      overloaded: 'Votre appareil est trop occupé pour la suppression renforcée du bruit.',
       stopped: 'Votre navigateur a arrêté la suppression renforcée du bruit.',
     },
     fellBack: 'La suppression standard prend le relais.',
@@ -258,8 +258,7 @@ export const call: CallTexts = {
     plugIn: 'Branchez un appareil ou choisissez-en un autre. Vous pouvez aussi participer sans.',
     inUse: (device) =>
       `${device === 'camera' ? 'Votre caméra est déjà utilisée' : 'Votre micro est déjà utilisé'} ou ne répond pas.`,
-    closeOtherApps:
-      'Fermez les autres applications et onglets qui l’utilisent, ou débranchez puis rebranchez l’appareil.',
+    closeOtherApps: 'Fermez les autres applications et onglets qui l’utilisent, ou rebranchez l’appareil.',
     pausedBySystem: (device) => `Le système a mis ${YOUR_DEVICE[device]} en pause.`,
     endOtherUse:
       'Terminez votre appel téléphonique, fermez les autres applications qui l’utilisent ou vérifiez son interrupteur.',
