@@ -222,7 +222,7 @@ fn read_share(fields: &mut Fields<'_>) -> Option<(ShareAudience, Option<Timestam
     fields.about("expires_at", "When the share ends. Default: when it is withdrawn.");
     let (audience, expires_at) =
         (fields.choice("audience", &AUDIENCES), fields.protective(Protective::EXPIRES_AT, Fields::time));
-    fields.about("access", "What the audience may do. Default: that of the current share, or else `play`.");
+    fields.about("access", "What the audience may do. Default: that of its current share, or else `play`.");
     let access = fields.protective(Protective::unless("access", "tracks"), |fields, name| {
         fields.choice(name, &RECORDING_ACCESSES[1..])
     });

@@ -174,6 +174,9 @@ async fn a_share_has_its_own_access_and_keeps_its_link() {
     lesson.allow("play").await;
     assert_eq!(lesson.details("bob").await["access"], Value::Null, "the share allows him more than playing");
 
+    let wider = lesson.share(json!({"audience": "anyone"})).await;
+    assert_eq!(wider["access"], "play", "the tracks were chosen for another audience");
+
     let nobody = json!({"audience": "anyone", "access": "hosts"});
     assert_eq!(lesson.scene.ask("host", "PUT", &format!("{}/share", lesson.path), nobody).await.paths(), ["access"]);
 }

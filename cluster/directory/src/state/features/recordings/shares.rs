@@ -20,7 +20,7 @@ pub enum ShareCommand {
         expires_at: Option<Timestamp>,
         /// The secret for a new share.
         secret: [u8; 16],
-        /// `None` keeps that of an open share. A first share can only be played.
+        /// `None` keeps that of an open share with the same audience. Any other share can only be played.
         access: Option<RecordingAccess>,
     },
     /// Ends the share of a recording, if it has one.
@@ -86,14 +86,13 @@ impl FeatureCommand for ShareCommand {
                 }
                 let record = state.meeting(meeting).ok_or(Rejection::MeetingNotFound)?;
                 let old = state.recording_share(meeting, recording).filter(|old| old.is_open(state.now));
-                let first = if state.withholds_tracks() {
-                    RecordingAccess::Play
-                } else {
-                    state.attendee_access(stored, record)
-                };
-                let usual = old.map_or(first, |old| old.access);
-                let (tenant, access) = (record.tenant.clone(), access.unwrap_or(usual).max(RecordingAccess::Play));
                 let kept = old.filter(|old| old.audience == audience);
+                let usual = if state.withholds_tracks() {
+                    kept.map_or(RecordingAccess::Play, |kept| kept.access)
+                } else {
+                    old.map_or_else(|| state.attendee_access(stored, record), |old| old.access)
+                };
+                let (tenant, access) = (record.tenant.clone(), access.unwrap_or(usual).max(RecordingAccess::Play));
                 let (revision, secret) = kept.map_or((state.revision, secret), |kept| (kept.revision, kept.secret));
                 // Invitees know the meeting's id, and their browsers find their invitation by it.
                 let hides_meeting = audience != ShareAudience::Invitees && state.cluster_version() >= 4;
