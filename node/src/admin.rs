@@ -157,7 +157,7 @@ pub struct Confirmed {
 /// The result of a takeover.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct TakenOver {
-    /// False if the cluster was not waiting for one.
+    /// False if the cluster had already taken over.
     pub taken_over: bool,
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Restores a backup beside its running cluster, with the same bucket, and then lets the copy take over.
+"""Restores a backup beside its running cluster, with the same bucket, and then lets the copy take over. A second
+restore takes over immediately, with `--take-over`.
 
 rehearsal.py BINARY
 """
@@ -75,15 +76,32 @@ def rehearse(original: Node, copy: Node, bucket: FaultyBucket, backup: Path) -> 
     print("rehearsal: the original's files stayed until the takeover")
 
 
+def take_over_immediately(original: Node, copy: Node, bucket: FaultyBucket, backup: Path) -> None:
+    original.command("backup", backup)
+    original.kill()
+    before = {path.split("/")[2] for path in bucket.contents()}
+
+    copy.settings = original.settings
+    output = run(copy, "restore", backup, "--config", copy.config, "--take-over")
+    expect_text(output, "Keep the nodes of the original cluster stopped")
+    copy.start()
+    copy.until_ready()
+    expect_text(copy.command("cluster", "take-over"), "has already taken over")
+    until("the original's files are deleted", lambda: not any(path.split("/")[2] in before for path in bucket.contents()))
+    expect("the copy has its own files", any(marker("student-0-1").encode() in one for one in bucket.contents().values()), True)
+    print("takeover: `restore --take-over` needed no second confirmation")
+
+
 def main() -> None:
     if len(sys.argv) != 2:
         raise SystemExit(__doc__)
     with (
         scratch_folder("rehearsal") as scratch,
         FaultyBucket(0) as bucket,
-        cluster(Path(sys.argv[1]).resolve(), scratch, 2) as (original, copy),
+        cluster(Path(sys.argv[1]).resolve(), scratch, 3) as (original, copy, successor),
     ):
         rehearse(original, copy, bucket, scratch / "backup")
+        take_over_immediately(copy, successor, bucket, scratch / "second-backup")
 
 
 if __name__ == "__main__":

@@ -230,7 +230,11 @@ impl AdminServer {
     }
 
     async fn take_over(&self) -> Result<TakenOver, String> {
-        let taken_over = self.directory.read_linearizable().await.map_err(|error| error.to_string())?.awaits_takeover();
+        let state = self.directory.read_linearizable().await.map_err(|error| error.to_string())?;
+        if state.bucket_folder().is_none() {
+            return Err("this cluster has no restore to confirm: run the command on the restored cluster".to_owned());
+        }
+        let taken_over = state.awaits_takeover();
         if taken_over {
             let (author, command) = (Arc::new(self.operator()?), Command::Object(ObjectCommand::TakeOver));
             self.directory.propose_for(Some(author), None, command).await.map_err(|error| error.to_string())?;

@@ -95,7 +95,7 @@ impl Cluster {
                 let text = if done.taken_over {
                     "this cluster has taken over: it sends emails and webhook events, and deletes the original's files"
                 } else {
-                    "this cluster is not waiting for a takeover"
+                    "this cluster has already taken over"
                 };
                 text.to_owned()
             }),

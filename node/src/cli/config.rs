@@ -41,7 +41,8 @@ impl Configuration {
         // Only the node's user can read the data folder. Other users get a check of the file alone.
         let (folder, is_readable) = (identity::folder(&config.data_dir), identity::exists(&config.data_dir));
         let inheritance = is_readable.then(|| Inheritance::apply(&mut config, folder, check_config)).transpose()?;
-        config.auth.issuers.iter().filter_map(Issuer::refusal).for_each(|problem| print_warning(&problem));
+        let refusals: Vec<String> = config.auth.issuers.iter().filter_map(Issuer::refusal).collect();
+        anyhow::ensure!(refusals.is_empty(), "{}", refusals.join("\n"));
         // A node that has not joined yet may lack the domain that its other TLS settings need.
         match telephone::settings::check_certificate(&config) {
             Err(error) if !is_readable => print_warning(&format!(
