@@ -13,6 +13,7 @@ use crate::features::nodes::probes;
 use crate::features::profiles::saml;
 use crate::http::cors::cors;
 use crate::http::measure::measure;
+use crate::http::problem::{Code, Problem};
 use crate::http::{assets, body, endpoint, envelope, queueing};
 use crate::{features, openapi};
 
@@ -45,7 +46,8 @@ pub(crate) fn private_metrics() -> Router<App> {
     metrics().route_layer(from_fn(async |request: Request, next: Next| {
         if !request.extensions().get::<ClientAddress>().copied().unwrap_or_default().is_private_peer(request.headers())
         {
-            return Err(envelope::route_not_found(request.uri()));
+            let message = "this port has no metrics for a proxy or a public address: use that of `http.metrics_listen`";
+            return Err(Problem::new(Code::NotFound, message));
         }
         Ok(next.run(request).await)
     }))
