@@ -147,9 +147,16 @@ test('a new tab asks who is there, and a host without an account gets their meet
   assert.notEqual(await joinAgain(kim, 'Kim'), bob);
   await other.getByTestId('tile').filter({ hasText: 'Kim' }).getByText('Host').waitFor();
   await leave(kim);
+  await kim.evaluate(
+    () =>
+      new Promise((resolve) => {
+        indexedDB.open('plenary.backgrounds').onsuccess = ({ target }) => resolve(target.result.close());
+      }),
+  );
   await kim.getByTestId('forget-me').click();
   await kim.getByTestId('forget-confirm').click();
   await kim.getByTestId('create').waitFor();
+  await eventually('her background images are gone', kim, async () => (await indexedDB.databases()).every(({ name }) => name !== 'plenary.backgrounds'));
 
   const undecided = await openTab(`${url}/recordings`, other);
   await undecided.getByTestId('someone-else').click();

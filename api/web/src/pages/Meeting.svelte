@@ -17,7 +17,7 @@
   import { confirmationIn, invitationIn, joinTokenIn, linkTo, ROOT, signInLink, userTokenIn } from '../rest/link';
   import { Requests } from '../rest/requests.svelte';
   import { canResume, saveInterruptedCall, takeInterruptedCall } from '../storage/interrupted-call';
-  import { loadPrefs } from '../storage/prefs';
+  import { forgetOwnImages, loadPrefs } from '../storage/prefs';
   import { keyIn, linkWith } from '../storage/secrets';
   import { text } from '../text';
   import ConfirmButton from '../ui/ConfirmButton.svelte';
@@ -142,6 +142,7 @@
   }
 
   async function forgetMe(): Promise<void> {
+    forgetOwnImages();
     if (api.person) await entry.forget(api.person);
     if (embedded) location.reload();
     else location.assign(ROOT);

@@ -4,7 +4,15 @@ import { Api, ApiError, type CurrentUser, currentUser, updateProfile } from '@pl
 import { PageApi } from '../rest/access';
 import { developmentToken } from '../rest/development';
 import { ROOT, userTokenIn } from '../rest/link';
-import { forgetMeeting, forgetUserToken, loadPrefs, rememberSecret, savePrefs, saveReturnPath } from '../storage/prefs';
+import {
+  forgetMeeting,
+  forgetOwnImages,
+  forgetUserToken,
+  loadPrefs,
+  rememberSecret,
+  savePrefs,
+  saveReturnPath,
+} from '../storage/prefs';
 import { forgetSecrets } from '../storage/secrets';
 import { language } from '../text';
 import { knownZone } from '../text/time';
@@ -78,17 +86,6 @@ export function nameOf(me: CurrentUser): string {
 export function signIn(): void {
   saveReturnPath(location.pathname + location.search + location.hash);
   location.replace(`${ROOT}login`);
-}
-
-/** The next user of this browser must not get the background images. A blur takes their place, which still hides the room. */
-function forgetOwnImages(): void {
-  if (loadPrefs().background.startsWith('own-')) savePrefs({ background: 'strong' });
-  try {
-    // Not imported from `own-images.ts`, which would add a shared chunk to the first page's list of files.
-    indexedDB.deleteDatabase('plenary.backgrounds');
-  } catch {
-    // Storage is disabled, so there are none.
-  }
 }
 
 /** Forgets a session that the server has ended. The secrets of encrypted meetings stay, as they may be the only copy. */

@@ -132,6 +132,17 @@ export function forgetMeeting(meeting: string): void {
   for (const prefix of [...Object.values(SECRETS), CONSENT]) inTab.set(prefix + meeting, undefined);
 }
 
+/** The next user of this browser must not get the background images. A blur takes their place, which still hides the room. */
+export function forgetOwnImages(): void {
+  if (loadPrefs().background.startsWith('own-')) savePrefs({ background: 'strong' });
+  try {
+    // Not imported from `own-images.ts`, which would add a shared chunk to the first page's list of files.
+    indexedDB.deleteDatabase('plenary.backgrounds');
+  } catch {
+    // Storage is disabled, so there are none.
+  }
+}
+
 const RETURN = 'plenary.return';
 
 /** Stores the path to return to after signing in. */
