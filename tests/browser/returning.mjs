@@ -156,7 +156,8 @@ test('a new tab asks who is there, and a host without an account gets their meet
   await kim.getByTestId('forget-me').click();
   await kim.getByTestId('forget-confirm').click();
   await kim.getByTestId('create').waitFor();
-  await eventually('her background images are gone', kim, async () => (await indexedDB.databases()).every(({ name }) => name !== 'plenary.backgrounds'));
+  const databases = () => kim.evaluate(() => indexedDB.databases());
+  await until('her background images are gone', async () => (await databases()).every(({ name }) => name !== 'plenary.backgrounds'));
 
   const undecided = await openTab(`${url}/recordings`, other);
   await undecided.getByTestId('someone-else').click();
