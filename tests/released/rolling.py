@@ -10,7 +10,8 @@
 If both support the same cluster version, the cluster begins one version lower, so that it still increases. OLD must then
 accept the data in step 3, and reject it once it is marked with the next layout.
 
-After each step, every node must have all acknowledged writes.
+After each step, every node must have all acknowledged writes. A call runs during the last upgrade. If OLD is 0.6, its unsafe
+defaults must then be gone from the meetings, users and secrets that it has stored.
 """
 from __future__ import annotations
 
@@ -24,8 +25,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "scripts"))
 from local_cluster.basics import until
-from local_cluster.node import DIRECT
+from local_cluster.node import DIRECT, NO_LOAD_LIMITS
 from local_cluster.results import scratch_folder
+from migration import running_call
+from old_defaults import OldDefaults
 from visit import Node, bootstrap, cluster
 
 WITHIN = 60.0
@@ -73,7 +76,7 @@ def replace(nodes: list[Node], binary: Path, settings: dict[str, int], writer: W
         if (found := versions(nodes)) != {version}:
             raise SystemExit(f"the cluster version is {found} instead of {version}")
         node.stop()
-        node.binary, node.settings = binary, settings
+        node.binary, node.settings = binary, settings | NO_LOAD_LIMITS
         node.start()
         node.until_ready()
         until("every node is up", lambda: all(one["status"] == "up" for one in nodes[0].status()["nodes"]), WITHIN)
@@ -130,8 +133,12 @@ def main() -> int:
         verify(f"upgraded, cluster version {first}", nodes, writer)
         replace(nodes, old, old_settings, writer, first)
         verify("rolled back", nodes, writer)
-        replace(nodes, new, {}, writer, first)
-        until("the cluster version increases", lambda: versions(nodes) == {of_new}, WITHIN)
+        old_defaults = OldDefaults(nodes[0]) if of_old == 6 < of_new else None
+        with running_call(nodes, new):
+            replace(nodes, new, {}, writer, first)
+            until("the cluster version increases", lambda: versions(nodes) == {of_new}, WITHIN)
+        if old_defaults:
+            old_defaults.expect_closed(nodes)
         before = len(writer.acknowledged)
         until("writes are acknowledged at the new version", lambda: len(writer.acknowledged) >= before + 10, WITHIN)
         if of_old == of_new:
