@@ -87,8 +87,14 @@ def take_over_immediately(original: Node, copy: Node, bucket: FaultyBucket, back
     copy.start()
     copy.until_ready()
     expect_text(copy.command("cluster", "take-over"), "has already taken over")
-    until("the original's files are deleted", lambda: not any(path.split("/")[2] in before for path in bucket.contents()))
-    expect("the copy has its own files", any(marker("student-0-1").encode() in one for one in bucket.contents().values()), True)
+    until(
+        "the original's files are deleted", lambda: not any(path.split("/")[2] in before for path in bucket.contents())
+    )
+    expect(
+        "the copy has its own files",
+        any(marker("student-0-1").encode() in one for one in bucket.contents().values()),
+        True,
+    )
     print("takeover: `restore --take-over` needed no second confirmation")
 
 
