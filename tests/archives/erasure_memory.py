@@ -3,16 +3,19 @@
 
   erasure_memory.py BINARY [course] [upgraded] [paused]
 
-course     a node with 400 MB erases two students of a course of 500 MB: one of two dates, and one of all
+course     a node with 400 MB erases two students of a course of 500 MB: one of two dates, and one of all. It also
+           exports the second one's data, and then deletes all captions
 upgraded   it erases a student from an oversized segment and from a whole archive, which cluster version 6 has written
 paused     no archived class returns to memory while the bucket refuses writes, or while memory is low
 
 OLD_BINARY names a release 0.6 that writes the data for `upgraded`. The default is BINARY, held at cluster version 6.
 """
 
+import json
 import os
 import sys
 import threading
+import urllib.request
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -23,6 +26,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "released"))
 from check import LIMIT_MB, used_mb
 from fake_bucket import FakeBucket
 from local_cluster.basics import until
+from local_cluster.node import DIRECT
 from local_cluster.results import scratch_folder
 from migration import restart
 from series import SETTINGS, create_series, expect
@@ -107,8 +111,20 @@ def course(node: Node) -> None:
     print(f"a course of {DATES * DATE_MB} MB has {metric(node, 'history_segments'):.0f} segments")
     expect("only the segments of two dates are restored", erase(node, "rowdy") < 10, True)
     expect("the lines of the other student", occurrences(node, marker("pupil")), DATES * DATE_MB)
+    with peak_memory(node) as samples:
+        request = urllib.request.Request(
+            node.url + "/api/me/export", headers={"authorization": f"Bearer {node.token('pupil')}"}
+        )
+        with DIRECT.open(request, timeout=DEADLINE_SECONDS) as response:
+            exported = json.load(response)["data"]["captions"]
+    expect("the exported lines", [one["text"] for one in exported], [marker("pupil")] * DATES * DATE_MB)
+    expect("the export stays within the limit", max(samples) < LIMIT_MB, True)
     erase(node, "pupil")
     until("the other lines are stored once", lambda: occurrences(node, FILLER) == DATES * DATE_MB * 500, 300)
+    restores = metric(node, "history_restores_total")
+    node.call("DELETE", f"{path}/captions", node.token("teacher"))
+    expect("deleting all captions restores no segment", metric(node, "history_restores_total"), restores)
+    until("no line is stored", lambda: occurrences(node, FILLER) == 0, 300)
 
 
 def upgraded(node: Node) -> None:
@@ -129,6 +145,9 @@ def upgraded(node: Node) -> None:
     restart(node, new, LIMITED)
     node.until_ready()
     until("the cluster version is raised", lambda: metric(node, "cluster_version") >= 7, DEADLINE_SECONDS)
+    # The start opens a database from which all these captions have only just been deleted. That is not measured here.
+    print(f"after the start: {used_mb(node)} MB")
+    until("the memory of the start is returned", lambda: used_mb(node) < LIMIT_MB / 2, 120)
     erase(node, "pupil")
     until("the other lines are stored once", lambda: occurrences(node, FILLER) == 2 * OLD_MB * 500, 300)
 
