@@ -1,5 +1,6 @@
 //! A slide that is cut out of a recording leaves the recap too.
 
+use plenary_directory::directory::Directory;
 use plenary_directory::state::Command;
 use serde_json::{Value, json};
 
