@@ -24,7 +24,8 @@ async fn config_check_names_the_line_of_a_mistake_and_creates_nothing() -> Resul
     assert!(code == Some(1) && text.contains("plenary.toml, line 2: `media.workers`"), "{text}");
     let (code, text) = check("log.filter = 'plenary=loud'").await?;
     assert!(code == Some(1) && text.contains("`log.filter`"), "{text}");
-    let (code, text) = check("[[auth.issuers]]\nissuer = 'school'\njwks = 'https://id.example.org/keys'").await?;
+    let (code, text) =
+        check("[[auth.issuers]]\nissuer = 'school'\nalgorithm = 'RS256'\njwks = 'https://id.example.org/keys'").await?;
     assert!(code == Some(1) && text.contains("set `audience`"), "{text}");
     assert_eq!(std::fs::read_dir(&folder)?.count(), 1);
     Ok(())
