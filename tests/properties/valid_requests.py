@@ -422,6 +422,7 @@ GOOD = {
     "POST /api/users/{user_id}/disable": lambda: ({"user_id": account()[0]["user_id"]}, None),
     "POST /api/users/{user_id}/enable": lambda: ({"user_id": account()[0]["user_id"]}, None),
     "POST /api/meeting/{meeting_id}/transfer": lambda: ({"meeting_id": planned()}, user()),
+    "POST /api/users/{user_id}/confirm": lambda: (user(), {"email": "bob@example.org"}),
     "POST /api/users/{user_id}/transfer": lambda: (user(), user()),
     "POST /api/users/{user_id}/link": lambda: (user(), user()),
     "PATCH /api/me": lambda: ({}, {"timezone": "Europe/Berlin"}),

@@ -17,7 +17,7 @@ pub(crate) struct ExportedCaption {
 }
 
 pub(crate) fn captions(subject @ &Subject { state, meeting, id, .. }: &Subject<'_>) -> Vec<ExportedCaption> {
-    let all = subject.record().and_then(|one| one.joined_at).into_iter().flat_map(|_| state.captions(meeting));
+    let all = subject.record().into_iter().flat_map(|_| state.captions(meeting));
     // Only hosts get what is cut out of a recording, and administrators, who can export it for the person.
     let gets_cuts =
         subject.is_for_administrator || subject.record().is_some_and(|one| one.assigned_role().can_moderate());
