@@ -94,6 +94,10 @@ impl MemoryGuard {
             if level != self.status.level() {
                 log_change(reading, level);
             }
+            if level != Level::Normal {
+                // The allocator returns freed memory only while it is busy, and under pressure the work that would do that waits.
+                mimalloc::collect(true);
+            }
             *self.status.0.lock() = Some((reading, level));
             measured.notify_one();
             set_metrics(reading, level);
