@@ -177,10 +177,11 @@ async fn only_a_permitted_change_restores_an_ended_meeting() {
 }
 
 #[tokio::test]
-async fn the_export_has_the_captions_of_a_speaker_who_never_connected() {
+async fn the_export_has_the_captions_of_an_invitee_who_never_connected() {
     let world = World::new();
     let id = archived_series(&world).await;
     begin(&world, &id, "Hello again").await;
+    post(&world, "host", &id, "participants", json!({"participants": ["cyd"]})).await;
     let speaker = post(&world, "cyd", &id, "join", json!({})).await["participant_id"].take();
     post(&world, "host", &id, "captions", json!({"captions": [{"text": "Present", "participant_id": speaker}]})).await;
     end(&world, &id).await;

@@ -448,7 +448,9 @@ async fn a_lock_on_guests_stops_an_early_caller_of_an_applications_meeting() {
     let policy = json!({"meeting_defaults": {"guests_allowed": false}, "locked": ["guests_allowed"]});
     as_admin(world, "PUT", "policy", policy).await;
     succeed(world, "POST", &format!("meeting/{}/start", text(&created["id"])), Some(&key), json!({})).await;
-    assert_eq!(caller.outcome().await, "host");
+    // If the node handles the policy before the start, it tells the caller once more to wait for the start.
+    let next = caller.until(|frame| frame["re"] == 1 || frame["type"] == "waiting" && frame["for"] != "start").await;
+    assert_eq!(next["for"], "host", "{next}");
 }
 
 /// Raft refuses a command that needs a newer version than the cluster's.
