@@ -142,11 +142,13 @@ def upgraded(node: Node) -> None:
     until("the date is archived", lambda: resident_mb(node) < 1, DEADLINE_SECONDS)
     expect("the captions are in one segment", metric(node, "history_segments") <= 2, True)
 
-    restart(node, new, LIMITED)
+    # This start can replay all these captions from the log, which is not measured here.
+    restart(node, new, SETTINGS)
     node.until_ready()
     until("the cluster version is raised", lambda: metric(node, "cluster_version") >= 7, DEADLINE_SECONDS)
-    # The start opens a database from which all these captions have only just been deleted. That is not measured here.
-    print(f"after the start: {used_mb(node)} MB")
+    print(f"after the first start: {used_mb(node)} MB")
+    restart(node, new, LIMITED)
+    node.until_ready()
     until("the memory of the start is returned", lambda: used_mb(node) < LIMIT_MB / 2, 120)
     erase(node, "pupil")
     until("the other lines are stored once", lambda: occurrences(node, FILLER) == 2 * OLD_MB * 500, 300)
@@ -154,7 +156,8 @@ def upgraded(node: Node) -> None:
 
 def paused(node: Node) -> None:
     def is_paused(cause: str) -> bool:
-        return cause in str(node.call("GET", "/api/jobs", node.token("root")))
+        # `GET /api/jobs` has only a queue's latest problem, which can be that of the job that tries the bucket.
+        return cause in node.log()
 
     with FakeBucket() as bucket:
         settings = SETTINGS | bucket.settings()
