@@ -36,7 +36,7 @@ use plenary_api::ports::media::{
     Codecs, Media, MediaCommand, MediaError, MediaEvent, MeetingStats, SessionHandle, SessionRequest, SessionStatus,
     WorkerStatus,
 };
-use plenary_api::ports::relays::{RelayStatus, Relays};
+use plenary_api::ports::relays::{RelayCondition, RelayStatus, Relays};
 use plenary_api::room_bus::RoomBus;
 use plenary_api::settings::{Settings, Turn};
 use plenary_api::weak_connections::WeakConnections;
@@ -151,8 +151,8 @@ impl Relays for FakeMedia {
     /// Reports one good link from node 1 to node 2.
     fn list(&self) -> BoxFuture<'_, Vec<RelayStatus>> {
         let (from_node_id, to_node_id) = (NodeId::new(1), NodeId::new(2));
-        let (up, round_trip_ms, loss_percent) = (Some(true), Some(1.5), None);
-        let relay = RelayStatus { from_node_id, to_node_id, publishers: 3, up, round_trip_ms, loss_percent };
+        let (condition, up, round_trip_ms, loss_percent) = (RelayCondition::Up, Some(true), Some(1.5), None);
+        let relay = RelayStatus { from_node_id, to_node_id, publishers: 3, condition, up, round_trip_ms, loss_percent };
         Box::pin(std::future::ready(vec![relay]))
     }
 }

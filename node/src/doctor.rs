@@ -37,6 +37,7 @@ mod platforms;
 mod policies;
 mod probes;
 mod providers;
+mod relays;
 mod speech;
 mod streams;
 mod takeover;
@@ -67,6 +68,7 @@ use crate::admin::{Status, WrongClock};
 use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::features::model_status::SharedModelStatus;
+use crate::features::quality::survey::Measurements;
 use crate::link::{ControlLink, Identity, MediaLink};
 use crate::membership::identity;
 use crate::storage::ObjectStorage;
@@ -87,6 +89,7 @@ pub(crate) struct Doctor {
     pub(crate) control: Arc<ControlLink>,
     pub(crate) media_link: Arc<MediaLink>,
     pub(crate) media: Arc<MediaAdapter>,
+    pub(crate) measurements: Measurements,
     pub(crate) reachability: Arc<Reachability>,
     /// The UDP addresses that the workers announce to clients.
     pub(crate) udp_addresses: Vec<SocketAddr>,
@@ -169,7 +172,12 @@ impl Doctor {
             within_timeout(time_zones::CHECK, time_zones::check_system()),
         );
         let model = has_services.then(|| self.speech_model.borrow().clone());
-        let own = [self.check_load(), speech::judge(config, model.as_ref()), machine::check_open_files()];
+        let own = [
+            self.check_load(),
+            self.check_relays(),
+            speech::judge(config, model.as_ref()),
+            machine::check_open_files(),
+        ];
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let wrong_clocks = wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect();
         let findings = [addresses, certificates, turn, telephone, services, zones, own.concat()].concat();

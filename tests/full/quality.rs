@@ -1,4 +1,4 @@
-//! REST and `plenary explain` name a participant's lossy uplink and an overloaded worker.
+//! REST and `plenary explain` name a participant's lossy uplink, a lossy link between nodes, and an overloaded worker.
 
 use std::process::Command;
 
@@ -92,6 +92,91 @@ fn a_lossy_uplink_is_named_and_its_history_survives_its_node() -> Result<()> {
         .await?;
         say(&text);
         ensure!(text.contains("does not respond") && text.contains("% uplink loss"), "{text}");
+        Ok(())
+    })
+}
+
+/// The faults of links that node `number` shows in its metrics, and for the whole cluster in `doctor` and REST.
+async fn bad_links(cluster: &Cluster, number: usize) -> Result<[Vec<String>; 3]> {
+    let node = cluster.node(number);
+    let metrics = node.rest()?.text("/metrics").await?;
+    let is_fault = |line: &&str| {
+        ["plenary_media_link_lossy{", "plenary_media_link_full{"].iter().any(|name| line.starts_with(name))
+            && line.ends_with(" 1")
+    };
+    let doctor = node.admin_request(&"doctor".into()).await?;
+    let findings = doctor["findings"].as_array().context("findings")?.iter();
+    let findings = findings.filter(|one| one["check"] == "relays" && one["level"] != "ok");
+    let operator = node.rest()?.with_token(cluster.token_with_claims("default", "root", "Root", "admin")?);
+    let relays = operator.get("/api/nodes/relays").await?.success()?["data"]["relays"].take();
+    let relays = relays.as_array().context("relays")?.iter().filter(|one| one["condition"] != "up");
+    Ok([
+        metrics.lines().filter(is_fault).map(str::to_owned).collect(),
+        findings.filter_map(|one| one["summary"].as_str()).map(str::to_owned).collect(),
+        relays.map(|one| format!("{} {} {}", one["from_node_id"], one["to_node_id"], one["condition"])).collect(),
+    ])
+}
+
+/// Waits until no node shows a bad link.
+async fn until_links_are_good(cluster: &Cluster) -> Result<()> {
+    until("no link is shown as bad", async || {
+        for number in 1..=3 {
+            let shown = bad_links(cluster, number).await?;
+            ensure!(shown.iter().all(Vec::is_empty), "node {number}: {shown:?}");
+        }
+        Ok(Some(()))
+    })
+    .await
+}
+
+#[test]
+fn a_lossy_link_is_named_by_the_metrics_by_doctor_and_after_the_meeting() -> Result<()> {
+    on_client_host("lossy-link", 3, async |lan: &Lan| {
+        let cluster = Cluster::start_on(lan, 3, |_| Vec::new()).await?;
+        let meeting = cluster.create_live_meeting().await?;
+        let mut people = Vec::new();
+        for (node, name) in [(1, "Ada"), (2, "Bob"), (3, "Cyd")] {
+            let video = Video { bitrate: 300_000, ..Video::default() };
+            people.push(join(Options { video, ..cluster.participant_options(node, &meeting, name) }).await?);
+        }
+        until("all six relays are measured", async || {
+            let explained = explain_json(&cluster, 1, &meeting.id).await?;
+            let relays = explained["meeting"]["relays"].as_array().context("relays")?;
+            ensure!(relays.len() == 6 && relays.iter().all(|one| one["condition"] == "up"), "{explained:#}");
+            Ok(Some(()))
+        })
+        .await?;
+        until_links_are_good(&cluster).await?;
+
+        lan.cut(&[Cut { from: 2, to: 3, share: 0.1 }])?;
+        let [from, to] = [2, 3].map(|number| cluster.node(number).ports().node);
+        let link = format!("link from node {from} to node {to}");
+        for number in 1..=3 {
+            until("only the lossy link is named", async || {
+                let [metrics, doctor, rest] = bad_links(&cluster, number).await?;
+                let series = (number == 2).then(|| format!("plenary_media_link_lossy{{peer=\"{to}\"}} 1"));
+                ensure!(metrics == series.as_slice(), "node {number}: {metrics:?}");
+                ensure!(matches!(&doctor[..], [one] if one.contains(&format!("{link} loses"))), "{doctor:?}");
+                ensure!(rest == [format!("{from} {to} \"lossy\"")], "{rest:?}");
+                Ok(Some(()))
+            })
+            .await?;
+        }
+        until("the list flags the meeting", async || {
+            let list = cluster.node(1).command(&["explain"]).await?;
+            ensure!(list.contains(&format!("BAD LINK: node {from} -> node {to}")), "{list}");
+            Ok(Some(()))
+        })
+        .await?;
+
+        cluster.host(1)?.post(&format!("/api/meeting/{}/end", meeting.id), json!({})).await?.success()?;
+        lan.cut(&[])?;
+        until_links_are_good(&cluster).await?;
+        let text = cluster.node(1).command(&["explain", &meeting.id]).await?;
+        say(&text);
+        ensure!(text.contains("  ended  ") && text.contains(&format!("PROBLEM: The {link} lost")), "{text}");
+        ensure!(!text.contains(&format!("link from node {to} to node {from} lost")), "{text}");
+        drop(people);
         Ok(())
     })
 }

@@ -41,6 +41,8 @@ async fn report(world: &World, meeting: &str, participant: &str, lost: u32) {
         available_kbps: Some(2_500),
         load_percent: 10,
         problems: (lost > 0).then_some(QualityProblem::UplinkLoss).into_iter().collect(),
+        relayed_audio: Traffic::default(),
+        bad_links: Vec::new(),
     };
     let (meeting, participant) = (meeting.parse().expect("an id"), participant.parse().expect("an id"));
     let reports = [QualityReport { meeting, participant, periods: vec![period], was_shed: false }].into();

@@ -84,7 +84,7 @@ pub use policies::{
 pub use polls::{Poll, PollContent, PollKind, PollOption, PollStatus, ResultsFor, Tally};
 pub use privacy::Pseudonym;
 pub use profiles::Profile;
-pub use quality::{LayerSeconds, MediaTransport, MoveCause, NodeMove, QualityPeriod, QualityProblem, Traffic};
+pub use quality::{BadLink, LayerSeconds, MediaTransport, MoveCause, NodeMove, QualityPeriod, QualityProblem, Traffic};
 pub use questions::{Question, QuestionStatus};
 pub use recording_edits::{Cut, RecordingEdits};
 pub use recording_shares::{RecordingShare, ShareAudience};

@@ -33,17 +33,20 @@ pub enum QualityProblem {
     LowBandwidth,
     /// The round-trip time is too long for a conversation.
     HighDelay,
+    /// Speech from other nodes is missing or late when it reaches the participant's node.
+    RelayLoss,
 }
 
 impl QualityProblem {
     /// All problems.
-    pub const ALL: [Self; 6] = [
+    pub const ALL: [Self; 7] = [
         Self::Overload,
         Self::UplinkLoss,
         Self::UplinkFreezes,
         Self::DownlinkLoss,
         Self::LowBandwidth,
         Self::HighDelay,
+        Self::RelayLoss,
     ];
 }
 
@@ -90,6 +93,31 @@ impl Traffic {
     }
 }
 
+/// One direction of a media link between nodes that is lossy, full, or both.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BadLink {
+    pub from: NodeId,
+    pub to: NodeId,
+    /// The average packet loss in tenths of a percent; `None` unless the link is lossy.
+    pub loss_permille: Option<u32>,
+    /// The average estimate of its bandwidth in kbit/s; `None` unless the link is full.
+    pub full_at_kbps: Option<u32>,
+}
+
+impl BadLink {
+    /// The sending and the receiving node.
+    #[must_use]
+    pub const fn ends(&self) -> (NodeId, NodeId) {
+        (self.from, self.to)
+    }
+
+    /// Merges another measurement of the same link into this one. `weights` are the durations of both.
+    pub fn absorb(&mut self, other: &Self, weights: [u64; 2]) {
+        self.loss_permille = average([self.loss_permille, other.loss_permille], weights);
+        self.full_at_kbps = average([self.full_at_kbps, other.full_at_kbps], weights);
+    }
+}
+
 /// The quality of a participant's connection over some time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QualityPeriod {
@@ -111,9 +139,23 @@ pub struct QualityPeriod {
     /// The highest utilisation of the worker in percent.
     pub load_percent: u8,
     pub problems: BTreeSet<QualityProblem>,
+    /// The participant's audio from other nodes, as it reached this node. Only packets are counted, and they are lost
+    /// only if no copy or retransmission arrived in time.
+    #[serde(default)]
+    pub relayed_audio: Traffic,
+    /// The bad links on which this node sent the meeting's media. They are stored here because only the sending node
+    /// can measure them, and are no problem of this participant.
+    #[serde(default)]
+    pub bad_links: Vec<BadLink>,
 }
 
 impl QualityPeriod {
+    /// The first cluster version that stores `relayed_audio`, `bad_links` and [`QualityProblem::RelayLoss`].
+    pub const RELAYS_SINCE_VERSION: u8 = 7;
+
+    /// The maximum number of bad links in a period.
+    pub const BAD_LINKS_MAX: usize = 4;
+
     /// The longest gap in milliseconds between two periods that count as consecutive.
     const GAP_MAX_MS: u64 = 1_000;
 
@@ -130,10 +172,17 @@ impl QualityPeriod {
             && next.from.millis_since(self.to) <= Self::GAP_MAX_MS
     }
 
-    /// Whether `next` follows this period and has the same problems.
+    /// Whether `next` follows this period and has the same problems and bad links.
     #[must_use]
     pub fn is_continued_by(&self, next: &Self) -> bool {
-        self.is_followed_by(next) && self.problems == next.problems
+        self.is_followed_by(next) && self.has_faults_of(next) && next.has_faults_of(self)
+    }
+
+    /// Whether this period has all problems and bad links of another.
+    #[must_use]
+    pub fn has_faults_of(&self, other: &Self) -> bool {
+        let is_known = |link: &BadLink| self.bad_links.iter().any(|own| own.ends() == link.ends());
+        other.problems.is_subset(&self.problems) && other.bad_links.iter().all(is_known)
     }
 
     /// Merges a later period into this one.
@@ -146,6 +195,14 @@ impl QualityPeriod {
         self.downlink.add(&later.downlink);
         self.load_percent = self.load_percent.max(later.load_percent);
         self.problems.extend(&later.problems);
+        self.relayed_audio.add(&later.relayed_audio);
+        for link in &later.bad_links {
+            match self.bad_links.iter_mut().find(|own| own.ends() == link.ends()) {
+                Some(own) => own.absorb(link, weights),
+                None => self.bad_links.push(*link),
+            }
+        }
+        self.bad_links.truncate(Self::BAD_LINKS_MAX);
     }
 }
 

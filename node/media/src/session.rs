@@ -120,6 +120,8 @@ pub(crate) struct Session {
     pub(crate) uplink_freezes: u64,
     /// How often a camera that the client was shown has frozen.
     pub(crate) downlink_freezes: u64,
+    /// See [`QualityStats::relayed_audio`].
+    pub(crate) relayed_audio: DirectionStats,
     /// Layers are selected again when the available bandwidth falls below this value, in bit/s.
     min_bandwidth: f64,
     rtc: Box<Rtc>,
@@ -195,6 +197,7 @@ impl Session {
             broken: false,
             uplink_freezes: 0,
             downlink_freezes: 0,
+            relayed_audio: DirectionStats::default(),
             min_bandwidth: 0.0,
             rtc: Box::new(template.build(now)),
             opener: None,
@@ -336,6 +339,7 @@ impl Session {
             path: self.path_stats(),
             uplink: DirectionStats { freezes: self.uplink_freezes, ..self.ingress.totals() },
             downlink: DirectionStats { packets, lost, bytes, freezes: self.downlink_freezes, layer: None },
+            relayed_audio: self.relayed_audio,
             lacks_bandwidth: false,
         }
     }

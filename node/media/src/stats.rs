@@ -159,6 +159,9 @@ pub struct QualityStats {
     pub uplink: DirectionStats,
     /// The media to the client.
     pub downlink: DirectionStats,
+    /// The client's audio from other nodes, as it reached this worker. Only packets are counted, and they are lost only
+    /// if no copy or retransmission arrived in time.
+    pub relayed_audio: DirectionStats,
     /// Whether video that the client wants is paused, because its available bandwidth is too low.
     pub lacks_bandwidth: bool,
 }

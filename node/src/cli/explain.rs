@@ -4,6 +4,7 @@ use std::fmt::{self, Write};
 
 use clap::Args;
 use plenary_api::features::quality::{Cause, QualitySummary, Rating};
+use plenary_api::ports::relays::RelayCondition;
 use plenary_directory::model::{MediaTransport, MeetingId};
 
 use super::folder::Folder;
@@ -63,7 +64,9 @@ fn text(answer: &Explanation) -> Result<String, fmt::Error> {
         Some(meeting) => {
             write_quality(&mut text, &meeting.quality)?;
             write_nodes(&mut text, &meeting.nodes)?;
-            write_relays(&mut text, &meeting.relays)?;
+            if meeting.summary.status != "ended" {
+                write_relays(&mut text, &meeting.relays)?;
+            }
         }
         None => write_list(&mut text, &answer.live_meetings)?,
     }
@@ -76,8 +79,11 @@ fn write_list(text: &mut String, meetings: &[MeetingSummary]) -> fmt::Result {
         return writeln!(text, "No meeting is live.");
     }
     writeln!(text, "{:<40}  participants  viewers  poor  unknown  name", "live meeting")?;
-    for MeetingSummary { id, name, participants, viewers, poor, unknown, .. } in meetings.iter().take(SHOWN_MAX) {
+    for MeetingSummary { id, name, participants, viewers, poor, unknown, bad_relays, .. } in
+        meetings.iter().take(SHOWN_MAX)
+    {
         writeln!(text, "{id}  {participants:>12}  {viewers:>7}  {poor:>4}  {unknown:>7}  {name}")?;
+        bad_relays.iter().try_for_each(|(from, to)| writeln!(text, "  BAD LINK: node {from} -> node {to}"))?;
     }
     write_omitted(text, meetings.len())?;
     writeln!(text, "\n`plenary explain MEETING` shows who has poor quality, and why.")
@@ -130,11 +136,15 @@ fn write_nodes(text: &mut String, nodes: &[ServingNode]) -> fmt::Result {
 
 fn write_relays(text: &mut String, relays: &[Relay]) -> fmt::Result {
     writeln!(text, "\nRelays:{}", if relays.is_empty() { " none" } else { "" })?;
-    for Relay { from, to, publishers, up, round_trip_ms, loss_percent } in relays {
-        let link = match up {
-            Some(true) => format!("round trip {} ms  loss {} %", known(*round_trip_ms), known(*loss_percent)),
-            Some(false) => "DOWN".to_owned(),
-            None => "not measured".to_owned(),
+    for Relay { from, to, publishers, condition, at_limit, round_trip_ms, loss_percent, .. } in relays {
+        let measured = format!("round trip {} ms  loss {} %", known(*round_trip_ms), known(*loss_percent));
+        let link = match condition {
+            RelayCondition::Down => "DOWN".to_owned(),
+            RelayCondition::Lossy => format!("{measured}  LOSSY"),
+            RelayCondition::Full => format!("{measured}  FULL"),
+            RelayCondition::Unknown => "not measured".to_owned(),
+            RelayCondition::Up if *at_limit => format!("{measured}  at `media_link.zone_limits_mbps`"),
+            RelayCondition::Up => measured,
         };
         writeln!(text, "  node {from} -> node {to}  publishers {publishers}  {link}")?;
     }

@@ -59,7 +59,9 @@ impl Parts {
             raft: Arc::clone(&self.raft),
             control_link: Arc::clone(&self.control_link),
             media_link: Arc::clone(&self.media_link),
+            measurements: self.peer_requests.quality.clone(),
             workers: self.workers.gauges().to_vec(),
+            zone: self.config.zone.clone(),
         };
         let services = Services {
             directory: self.directory(),

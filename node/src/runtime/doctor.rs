@@ -21,6 +21,7 @@ impl Parts {
             control: Arc::clone(&self.control_link),
             media_link: Arc::clone(&self.media_link),
             media: Arc::clone(&self.media),
+            measurements: self.peer_requests.quality.clone(),
             reachability: Arc::clone(&self.workers.reachability),
             udp_addresses: self.workers.addresses().concat(),
             tcp_addresses: self.workers.tcp_addresses.clone(),

@@ -1,6 +1,7 @@
 //! Answers a scrape with the recorded metrics and the present status of consensus, members, links and workers. The
 //! cost depends only on the number of nodes and workers, and of running erasures and uploads.
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -13,6 +14,7 @@ use plenary_directory::state::State;
 use rustix::time::{ClockId, clock_gettime};
 
 use super::samples::Samples;
+use crate::features::quality::survey::Measurements;
 use crate::link::{ControlLink, MediaLink};
 use crate::workers::driver::WorkerGauges;
 
@@ -22,7 +24,9 @@ pub(crate) struct Exporter {
     pub(crate) raft: Arc<RaftNode>,
     pub(crate) control_link: Arc<ControlLink>,
     pub(crate) media_link: Arc<MediaLink>,
+    pub(crate) measurements: Measurements,
     pub(crate) workers: Vec<Arc<WorkerGauges>>,
+    pub(crate) zone: String,
 }
 
 impl Exporter {
@@ -30,7 +34,11 @@ impl Exporter {
     pub(crate) fn render(&self) -> String {
         let (status, state, mut samples) = (self.raft.status(), self.raft.read_local(), Samples::default());
         let version = env!("CARGO_PKG_VERSION");
-        samples.add_with("plenary_node_info", &[("node_id", &status.node), ("version", &version)], 1);
+        samples.add_with(
+            "plenary_node_info",
+            &[("node_id", &status.node), ("version", &version), ("zone", &self.zone)],
+            1,
+        );
         let cpu_time = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
         samples.add("process_cpu_seconds_total", cpu_time.as_secs_f64());
         self.add_consensus(&mut samples, &status);
@@ -38,6 +46,7 @@ impl Exporter {
         // A node without a quorum may not know of an erasure.
         samples.add("plenary_history_pending_erasures", state.pending_erasures().max(usize::from(!status.quorum)));
         self.add_links(&mut samples, &status, &state);
+        self.add_media_links(&mut samples, &state);
         self.add_workers(&mut samples);
         format!("{}{samples}", self.recorded.render())
     }
@@ -74,6 +83,31 @@ impl Exporter {
                 let seconds = Duration::from_micros(micros).as_secs_f64();
                 samples.add_with("plenary_link_round_trip_seconds", &[("link", &link), ("peer", &peer)], seconds);
             }
+        }
+    }
+
+    /// Adds the traffic of the media links to members, also of idle ones, so that their counters have no gaps.
+    fn add_media_links(&self, samples: &mut Samples, state: &State) {
+        let measured = self.measurements.links();
+        for link in self.media_link.stats().iter().filter(|link| state.node(link.peer).is_some()) {
+            let peer: &[(&str, &dyn Display)] = &[("peer", &link.peer)];
+            let sent = link.datagram_bytes_sent + link.reliable_bytes_sent;
+            let received = link.datagram_bytes_received + link.reliable_bytes_received;
+            samples.add_with("plenary_media_link_sent_bytes_total", peer, sent);
+            samples.add_with("plenary_media_link_received_bytes_total", peer, received);
+            samples.add_with("plenary_media_link_sent_packets_total", peer, link.packets_sent);
+            samples.add_with("plenary_media_link_lost_packets_total", peer, link.packets_lost);
+            samples.add_with("plenary_media_link_parity_bytes_total", peer, link.parity_bytes);
+            samples.add_with("plenary_media_link_stale_bytes_total", peer, link.stale_bytes);
+            samples.add_with("plenary_media_link_reduced_tracks", peer, link.reduced_tracks);
+            samples.add_with("plenary_media_link_paused_tracks", peer, link.paused_tracks);
+            let estimate = link.estimate.map_or_else(|| "+Inf".to_owned(), |bits| (bits / 8).to_string());
+            samples.add_with("plenary_media_link_estimate_bytes_per_second", peer, estimate);
+            samples.add_with("plenary_media_link_capped", peer, u8::from(link.is_capped));
+            let bad = measured.iter().find(|one| one.peer == link.peer).and_then(|one| one.bad);
+            let (loss, full_at) = bad.map(|bad| (bad.loss_permille, bad.full_at_kbps)).unwrap_or_default();
+            samples.add_with("plenary_media_link_lossy", peer, u8::from(loss.is_some()));
+            samples.add_with("plenary_media_link_full", peer, u8::from(full_at.is_some()));
         }
     }
 

@@ -17,9 +17,11 @@ impl Samples {
         self.0.entry(name).or_default().push(format!("{name} {value}"));
     }
 
-    /// Adds a sample with labels, whose values must not need escaping.
+    /// Adds a sample with labels.
     pub(super) fn add_with(&mut self, name: &'static str, labels: &[(&str, &dyn Display)], value: impl Display) {
-        let labels: Vec<String> = labels.iter().map(|(label, value)| format!("{label}=\"{value}\"")).collect();
+        let escaped = |value: String| value.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n");
+        let labels: Vec<String> =
+            labels.iter().map(|(label, value)| format!("{label}=\"{}\"", escaped(value.to_string()))).collect();
         self.0.entry(name).or_default().push(format!("{name}{{{}}} {value}", labels.join(",")));
     }
 }
@@ -57,5 +59,12 @@ mod tests {
         ];
         assert_eq!(lines, expected);
         assert_eq!(text.matches("# HELP").count(), 2);
+    }
+
+    #[test]
+    fn label_values_are_escaped() {
+        let mut samples = Samples::default();
+        samples.add_with("plenary_node_info", &[("zone", &"a\\b \"c\"\n")], 1);
+        assert!(samples.to_string().contains(r#"plenary_node_info{zone="a\\b \"c\"\n"} 1"#), "{samples}");
     }
 }

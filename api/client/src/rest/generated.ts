@@ -2484,8 +2484,8 @@ export interface QualityPeriod {
   worker: number;
 }
 
-/** A measurement that is bad enough for people to notice.  - `overload`: The media worker that serves the participant is overloaded. - `uplink_loss`: Packets from the participant are lost. - `uplink_freezes`: The video from the participant's camera freezes. - `downlink_loss`: Packets to the participant are lost. - `low_bandwidth`: Video for the participant is paused, because their downlink is too slow. - `high_delay`: The round-trip time is too long for a conversation. */
-export type QualityProblem = 'overload' | 'uplink_loss' | 'uplink_freezes' | 'downlink_loss' | 'low_bandwidth' | 'high_delay';
+/** A measurement that is bad enough for people to notice.  - `overload`: The media worker that serves the participant is overloaded. - `uplink_loss`: Packets from the participant are lost. - `uplink_freezes`: The video from the participant's camera freezes. - `downlink_loss`: Packets to the participant are lost. - `low_bandwidth`: Video for the participant is paused, because their downlink is too slow. - `high_delay`: The round-trip time is too long for a conversation. - `relay_loss`: Speech from other nodes is missing or late when it reaches the participant's node. */
+export type QualityProblem = 'overload' | 'uplink_loss' | 'uplink_freezes' | 'downlink_loss' | 'low_bandwidth' | 'high_delay' | 'relay_loss';
 
 /** A rating of a participant's quality. The problems of other participants don't count.  - `poor`: A problem continues, or problems lasted for a minute or for a tenth of the time. - `fair`: There were short problems. - `unknown`: Nothing has been measured. */
 export type QualityRating = 'good' | 'poor' | 'fair' | 'unknown';
@@ -2517,8 +2517,8 @@ export interface QualitySummary {
   worker: number | null;
 }
 
-/** The symptom that a finding is about.  - `overload`: The media worker was overloaded. - `uplink_loss`: Packets to the node were lost. - `uplink_freezes`: The video from a camera stopped before it reached its node. - `downlink_loss`: Packets from the node were lost. - `low_bandwidth`: Video was paused, because the downlink was too slow. - `high_delay`: The round-trip time was long. - `relay_freezes`: The video of others stopped on its way through the cluster. */
-export type QualitySymptom = 'overload' | 'uplink_loss' | 'uplink_freezes' | 'downlink_loss' | 'low_bandwidth' | 'high_delay' | 'relay_freezes';
+/** The symptom that a finding is about.  - `overload`: The media worker was overloaded. - `uplink_loss`: Packets to the node were lost. - `uplink_freezes`: The video from a camera stopped before it reached its node. - `downlink_loss`: Packets from the node were lost. - `low_bandwidth`: Video was paused, because the downlink was too slow. - `high_delay`: The round-trip time was long. - `relay_freezes`: The video of others stopped on its way through the cluster. - `relay_loss`: The speech of others was lost on its way through the cluster. */
+export type QualitySymptom = 'overload' | 'uplink_loss' | 'uplink_freezes' | 'downlink_loss' | 'low_bandwidth' | 'high_delay' | 'relay_freezes' | 'relay_loss';
 
 /** The media in one direction between a client and its node. */
 export interface QualityTraffic {
@@ -2899,8 +2899,9 @@ export type RegistrationStatus = 'pending' | 'approved' | 'declined';
 
 /** The media link from one node to another, during the last five seconds. */
 export interface Relay {
+  condition: RelayCondition;
   from_node_id: number;
-  /** The packets that were lost or dropped; `null` if none were sent. */
+  /** The packets that were lost; `null` if none were sent. */
   loss_percent: number | null;
   /** The number of publishers whose media takes this way if somebody subscribes to it, in all meetings. */
   publishers: number;
@@ -2909,6 +2910,9 @@ export interface Relay {
   /** Whether the link is connected; `null` if the sending node did not respond, or has not measured it yet. */
   up: boolean | null;
 }
+
+/** The state of a media link.  - `down`: A meeting needs the link, but it is not connected. - `lossy`: The link loses packets. It may also be full. - `full`: Video is reduced or paused, because the network has too little bandwidth. - `unknown`: The sending node did not respond, or has not measured the link yet. - `up`: The link works, possibly at the limit that the operator has set. */
+export type RelayCondition = 'down' | 'lossy' | 'full' | 'unknown' | 'up';
 
 export interface RelayList {
   relays: Relay[];

@@ -3,8 +3,11 @@
 #[cfg(test)]
 pub(super) mod tests;
 
+use std::collections::BTreeMap;
+
 use plenary_directory::model::{
-    LayerSeconds, MoveCause, NodeId, NodeMove, ParticipantId, QualityPeriod, QualityProblem, Timestamp, Traffic,
+    BadLink, LayerSeconds, MoveCause, NodeId, NodeMove, ParticipantId, QualityPeriod, QualityProblem, Timestamp,
+    Traffic,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,6 +52,8 @@ pub(super) enum Symptom {
     HighDelay,
     /// The video of others stopped on its way through the cluster.
     RelayFreezes,
+    /// The speech of others was lost on its way through the cluster.
+    RelayLoss,
 }
 
 /// Where a problem arose.
@@ -95,6 +100,18 @@ pub(super) struct Finding {
     pub(super) millis: u64,
     pub(super) is_ongoing: bool,
     pub(super) sender: Option<ParticipantId>,
+    /// For [`Cause::Relay`], the bad link that led to the participant's node at the time.
+    pub(super) link: Option<BadLink>,
+}
+
+/// A link that was bad while it carried a meeting, from the first time to the last.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct LinkFinding {
+    pub(super) link: BadLink,
+    pub(super) from: Timestamp,
+    pub(super) to: Timestamp,
+    /// The sum of the durations of all measurements in milliseconds.
+    weight: u64,
 }
 
 impl Finding {
@@ -103,6 +120,7 @@ impl Finding {
         match self.symptom {
             Symptom::UplinkLoss | Symptom::UplinkFreezes => Some(&self.period.uplink),
             Symptom::DownlinkLoss | Symptom::LowBandwidth | Symptom::RelayFreezes => Some(&self.period.downlink),
+            Symptom::RelayLoss => Some(&self.period.relayed_audio),
             Symptom::Overload | Symptom::HighDelay => None,
         }
     }
@@ -150,6 +168,7 @@ pub(super) fn own_findings(periods: &[QualityPeriod], may_continue: bool) -> Vec
                 QualityProblem::DownlinkLoss => (Symptom::DownlinkLoss, Cause::Downlink),
                 QualityProblem::LowBandwidth => (Symptom::LowBandwidth, Cause::Downlink),
                 QualityProblem::HighDelay => (Symptom::HighDelay, Cause::Network),
+                QualityProblem::RelayLoss => (Symptom::RelayLoss, Cause::Relay),
             };
             let cause = if is_saturated { Cause::Node } else { cause };
             add(&mut findings, symptom, cause, period, may_continue && place + 1 == periods.len());
@@ -170,7 +189,7 @@ fn add(findings: &mut Vec<Finding>, symptom: Symptom, cause: Cause, period: &Qua
         (one.millis, one.is_ongoing) = (one.millis + period.millis(), is_ongoing);
     } else {
         let (millis, period) = (period.millis(), period.clone());
-        findings.push(Finding { symptom, cause, period, millis, is_ongoing, sender: None });
+        findings.push(Finding { symptom, cause, period, millis, is_ongoing, sender: None, link: None });
     }
 }
 
@@ -208,6 +227,42 @@ pub(super) fn received_findings(
     findings
 }
 
+/// The bad links in the periods of all participants.
+pub(super) fn link_findings<'p>(periods: impl Iterator<Item = &'p QualityPeriod>) -> Vec<LinkFinding> {
+    let mut findings = BTreeMap::new();
+    for period in periods {
+        let (from, to, weight) = (period.from, period.to, period.millis());
+        for link in &period.bad_links {
+            let extend = |known: &mut LinkFinding| {
+                known.link.absorb(link, [known.weight, weight]);
+                (known.from, known.to, known.weight) = (known.from.min(from), known.to.max(to), known.weight + weight);
+            };
+            findings.entry(link.ends()).and_modify(extend).or_insert(LinkFinding { link: *link, from, to, weight });
+        }
+    }
+    findings.into_values().collect()
+}
+
+/// Adds the bad link to the findings about relays. Without one, lost speech that the senders' uplinks explain is
+/// removed, because it never reached a relay.
+pub(super) fn attribute_to_links(
+    findings: &mut Vec<Finding>,
+    links: &[LinkFinding],
+    senders: &[(ParticipantId, &Finding)],
+) {
+    for one in findings.iter_mut().filter(|one| one.cause == Cause::Relay) {
+        let near = links.iter().filter(|bad| bad.link.to == one.node() && is_near(&one.period, bad.from, bad.to));
+        one.link = near.map(|bad| bad.link).max_by_key(|link| link.loss_permille);
+    }
+    findings.retain(|one| {
+        let lossy = senders.iter().map(|(_, theirs)| theirs).filter(|theirs| {
+            theirs.symptom == Symptom::UplinkLoss && is_near(&one.period, theirs.period.from, theirs.period.to)
+        });
+        let is_unexplained = || 2 * lossy.map(|theirs| theirs.millis).sum::<u64>() < one.millis;
+        one.symptom != Symptom::RelayLoss || one.link.is_some() || is_unexplained()
+    });
+}
+
 /// Whether a period is at most [`PAUSE_MS`] away from a time range. Nodes don't sample at the same moments.
 fn is_near(period: &QualityPeriod, from: Timestamp, to: Timestamp) -> bool {
     period.from.millis_since(to) <= PAUSE_MS && from.millis_since(period.to) <= PAUSE_MS
@@ -238,7 +293,12 @@ pub(super) fn rating(periods: &[QualityPeriod], findings: &[Finding], moves: &[N
 fn measured_rating(periods: &[QualityPeriod], findings: &[Finding]) -> Rating {
     let own = || findings.iter().filter(|one| one.cause != Cause::Sender);
     let measured: u64 = periods.iter().map(QualityPeriod::millis).sum();
-    let troubled: u64 = periods.iter().filter(|one| !one.problems.is_empty()).map(QualityPeriod::millis).sum();
+    let is_troubled = |period: &&QualityPeriod| {
+        // Speech that a sender lost has no finding.
+        let has_finding = || own().any(|one| one.symptom == Symptom::RelayLoss && one.overlaps(period));
+        period.problems.iter().any(|problem| *problem != QualityProblem::RelayLoss || has_finding())
+    };
+    let troubled: u64 = periods.iter().filter(is_troubled).map(QualityPeriod::millis).sum();
     if periods.is_empty() {
         Rating::Unknown
     } else if own().next().is_none() {

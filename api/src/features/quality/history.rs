@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use plenary_calendar::zone::Zone;
-use plenary_directory::model::{Meeting, NodeMove, Participant, ParticipantId, QualityPeriod, Timestamp};
+use plenary_directory::model::{BadLink, Meeting, NodeMove, Participant, ParticipantId, QualityPeriod, Timestamp};
 use plenary_directory::state::{State, Stay, append_period};
 
-use super::findings::{self, Finding, Rating};
+use super::findings::{self, Finding, LinkFinding, Rating};
 use super::view::{FindingView, MoveView, PeriodView, QualityHistory, QualitySummary, Totals};
 use super::words::{Wording, advice};
 
@@ -16,6 +16,7 @@ pub struct MeetingQuality<'s> {
     people: BTreeMap<ParticipantId, Person<'s>>,
     /// The participants with findings that affect others, and the rooms that they were in.
     senders: Vec<(ParticipantId, Vec<Stay>)>,
+    links: Vec<LinkFinding>,
     state: &'s State,
     wording: Wording,
     /// Whether the reader may know who the other participants in a finding are.
@@ -87,7 +88,8 @@ impl<'s> MeetingQuality<'s> {
         let senders = people.values().filter(|one| one.own_findings.iter().any(Finding::affects_others));
         let senders = senders.map(|one| (one.record.id, state.stays_of(one.record))).collect();
         let zone = zone.or_else(|| Zone::named(&meeting.recurrence.as_ref()?.timezone)).unwrap_or(Zone::UTC);
-        Self { people, senders, state, wording: Wording { zone, now }, names_senders: true }
+        let links = findings::link_findings(people.values().flat_map(|one| &one.periods));
+        Self { people, senders, links, state, wording: Wording { zone, now }, names_senders: true }
     }
 
     /// Hides who the senders in findings are.
@@ -100,6 +102,11 @@ impl<'s> MeetingQuality<'s> {
         let later = self.people.values().filter(move |one| Some(one.record.id) > after);
         let listed = later.filter(|one| one.is_present || !one.periods.is_empty() || !one.moves.is_empty());
         listed.map(|one| self.summary(one, &self.findings(one)))
+    }
+
+    /// The links that were bad while they carried the meeting, each with a time such as "from 10:31 to 10:45 UTC".
+    pub fn bad_links(&self) -> impl Iterator<Item = (BadLink, String)> {
+        self.links.iter().map(|one| (one.link, self.wording.range(one.from, one.to)))
     }
 
     pub(super) fn history(&self, id: ParticipantId) -> Option<QualityHistory> {
@@ -128,6 +135,7 @@ impl<'s> MeetingQuality<'s> {
         }
         let mut all = one.own_findings.clone();
         all.extend(findings::received_findings(&one.periods, one.is_present, &senders));
+        findings::attribute_to_links(&mut all, &self.links, &senders);
         findings::sort(&mut all);
         all
     }

@@ -52,6 +52,7 @@ impl Wording {
             ),
             Symptom::HighDelay => format!("{} ms round-trip time", period.round_trip_ms.unwrap_or(0)),
             Symptom::RelayFreezes => format!("{freezes} of received video"),
+            Symptom::RelayLoss => format!("{loss} % loss of the speech from other nodes"),
         };
         let meanwhile = if one.is_ongoing { "since" } else { "meanwhile" };
         let effect = match one.cause {
@@ -60,7 +61,11 @@ impl Wording {
                 return format!("The media of {sender} was impaired at its source: {symptom} {time}.");
             }
             Cause::Node => ", caused by the overloaded node".to_owned(),
-            Cause::Relay => ", although no sender had any".to_owned(),
+            Cause::Relay => match one.link {
+                Some(link) => format!(", caused by the link from node {} to node {}", link.from, link.to),
+                None if one.symptom == Symptom::RelayFreezes => ", although no sender had any".to_owned(),
+                None => String::new(),
+            },
             Cause::Uplink if one.has_only_small_layer() => format!("; others received the small layer {meanwhile}"),
             Cause::Downlink if one.has_only_small_layer() => format!("; received only the small layer {meanwhile}"),
             Cause::Uplink | Cause::Downlink | Cause::Network => String::new(),
@@ -86,15 +91,18 @@ impl Wording {
     }
 
     fn span(self, one: &Finding) -> String {
-        let [from, to] = [one.period.from, one.period.to].map(|time| self.time(time, " %Z"));
-        if one.is_ongoing {
-            format!("from {from}")
-        } else if from == to {
+        let (from, to) = (one.period.from, one.period.to);
+        if one.is_ongoing { format!("from {}", self.time(from, " %Z")) } else { self.range(from, to) }
+    }
+
+    pub(super) fn range(self, start: Timestamp, end: Timestamp) -> String {
+        let [from, to] = [start, end].map(|time| self.time(time, " %Z"));
+        if from == to {
             format!("at {from}")
         } else {
             // Both ends name their zone only if the clocks were changed in between.
-            let [first, second] = [one.period.from, one.period.to].map(|time| local_time(time, self.zone, "%Z"));
-            format!("from {} to {to}", if first == second { self.time(one.period.from, "") } else { from })
+            let [first, second] = [start, end].map(|time| local_time(time, self.zone, "%Z"));
+            format!("from {} to {to}", if first == second { self.time(start, "") } else { from })
         }
     }
 
@@ -123,7 +131,12 @@ pub(super) const fn advice(one: &Finding) -> &'static str {
         Cause::Network => "The participant should turn off any VPN, stop other transfers, or use a nearer node.",
         Cause::Sender => "The sender should check their connection. This participant need not change anything.",
         Cause::Node => "The operator should add a node or give this one more CPU. The participant can't fix this.",
-        Cause::Relay => "The operator should check the links between the nodes with `plenary doctor`.",
+        Cause::Relay if one.link.is_some() => {
+            "The operator should repair this link, or give it more bandwidth. The participant can't fix this."
+        }
+        Cause::Relay => {
+            "The operator should check the load of the nodes and the links between them at that time, in the metrics."
+        }
     }
 }
 
@@ -133,11 +146,13 @@ fn count(number: usize, noun: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use plenary_directory::model::QualityProblem::{DownlinkLoss, HighDelay, LowBandwidth, Overload, UplinkLoss};
+    use plenary_directory::model::QualityProblem::{
+        DownlinkLoss, HighDelay, LowBandwidth, Overload, RelayLoss, UplinkLoss,
+    };
     use plenary_directory::model::{NodeId, QualityPeriod};
 
-    use super::super::findings::tests::{at, period};
-    use super::super::findings::{own_findings, sort};
+    use super::super::findings::tests::{at, period, sending};
+    use super::super::findings::{attribute_to_links, link_findings, own_findings, sort};
     use super::*;
 
     fn berlin(now: u32) -> Wording {
@@ -174,6 +189,16 @@ mod tests {
             conclude(berlin(60), &[period(0, 60, &[DownlinkLoss, Overload])], &[]),
             "Worker 2 of node 1 was overloaded from 10:00 CEST, at up to 97 % load. \
              15 % downlink loss from 10:00 CEST, caused by the overloaded node."
+        );
+    }
+
+    #[test]
+    fn lost_speech_names_the_link() {
+        let mut findings = own_findings(&[period(0, 60, &[RelayLoss])], false);
+        attribute_to_links(&mut findings, &link_findings([sending(0, 60, 450)].iter()), &[]);
+        assert_eq!(
+            berlin(60).finding(&findings[0], None),
+            "15 % loss of the speech from other nodes from 10:00 to 10:01 CEST, caused by the link from node 2 to node 1."
         );
     }
 

@@ -118,6 +118,8 @@ impl School {
             available_kbps: None,
             load_percent: 0,
             problems: std::iter::empty::<QualityProblem>().collect(),
+            relayed_audio: Traffic::default(),
+            bad_links: Vec::new(),
         };
         let (meeting, participant) =
             (self.facts.meeting().id.parse().unwrap(), self.participant_id(who).parse().unwrap());

@@ -38,6 +38,9 @@ impl Shard {
             self.speakers.handle_level(context.now, voice, level, packet.voice);
         }
         track.freezes.has_frame |= packet.marker;
+        if from.is_some() && packet.codec.is_audio() && track.origin.node != context.location.node {
+            track.count_relayed_audio(id.layer, packet.sequence, context.sessions);
+        }
         let of = PublishedLayer { participant: track.participant, layer: id };
         let Some(layer) = track.layer_mut(id.layer) else { return };
         if packet.keyframe && id.track.source.kind() == MediaKind::Video {

@@ -1,4 +1,4 @@
-//! Detects freezes of cameras, and collects the statistics for the quality history of each session.
+//! Detects camera freezes and lost relayed audio, and collects the statistics for each session's quality history.
 //!
 //! A camera **freezes** when no frame of any layer reaches the shard during two consecutive layer updates, which is
 //! half a second. The freeze is counted when the next frame arrives, so a camera that is switched off or a publisher who
@@ -6,13 +6,55 @@
 
 use plenary_model::{MediaKind, SessionId, Source, TrackId};
 
-use super::track::Track;
+use super::track::{Track, Upstream};
 use super::{Shard, ShardContext};
 use crate::session::{Session, SessionKey, Sessions};
 use crate::stats::{LayerRank, QualityStats};
 
 /// The number of consecutive layer updates without a frame that make a freeze.
 const SILENT_UPDATES: u32 = 2;
+
+/// An audio packet is too late to be played once this many later ones have arrived. That is usually 200 ms.
+const LATE_PACKETS: u64 = 10;
+
+/// How many audio packets are added to the listeners' counters at a time, so that few packets have to visit them.
+const BATCH_PACKETS: u64 = 50;
+
+/// RFC 3550 §A.1: a larger jump of the sequence number is a restart, not loss.
+const MAX_DROPOUT: u64 = 3_000;
+
+/// Counts the packets of a relayed audio track that no copy or retransmission delivered in time. It can't tell those
+/// that a relay lost from those that never reached the origin.
+#[derive(Debug, Default)]
+pub(super) struct AudioLoss {
+    /// The pull that is measured. The packets between two pulls are not lost.
+    pull: Option<Upstream>,
+    highest: u64,
+    /// Bit n is set if the packet n before the highest one is missing.
+    missing: u64,
+    /// The packets of the current batch, and how many of them were lost.
+    packets: u64,
+    lost: u64,
+}
+
+impl AudioLoss {
+    /// Records a packet. At the end of a batch, returns its number of packets and how many were lost.
+    fn handle_packet(&mut self, pull: Option<Upstream>, sequence: u64) -> Option<(u64, u64)> {
+        if pull.is_none() || pull != self.pull || sequence.abs_diff(self.highest) > MAX_DROPOUT {
+            *self = Self { pull, highest: sequence, ..Self::default() };
+        }
+        if let Some(age @ 0..LATE_PACKETS) = self.highest.checked_sub(sequence) {
+            self.missing &= !(1 << age);
+        }
+        while self.highest < sequence {
+            self.highest += 1;
+            self.missing = (self.missing << 1) | u64::from(self.highest < sequence);
+            self.packets += 1;
+            self.lost += (self.missing >> LATE_PACKETS) & 1;
+        }
+        (self.packets >= BATCH_PACKETS).then(|| (std::mem::take(&mut self.packets), std::mem::take(&mut self.lost)))
+    }
+}
 
 /// Watches the frames of one track. It starts anew whenever the track becomes live.
 #[derive(Debug, Default)]
@@ -27,6 +69,18 @@ pub(super) struct FreezeDetector {
 }
 
 impl Track {
+    /// Counts an audio packet from another node for the sessions that listen to it.
+    pub(super) fn count_relayed_audio(&mut self, number: u8, sequence: u64, sessions: &mut Sessions) {
+        let pull = self.layer(number).and_then(|layer| layer.upstream.first().copied()).filter(|_| self.live);
+        let Some((packets, lost)) = self.audio_loss.handle_packet(pull, sequence) else { return };
+        for (key, _) in self.layer(number).into_iter().flat_map(|layer| &layer.subscribers) {
+            if let Some(listener) = sessions.get_mut(*key) {
+                listener.relayed_audio.packets += packets;
+                listener.relayed_audio.lost += lost;
+            }
+        }
+    }
+
     /// Ends one interval between layer updates. If a freeze has ended, returns the sessions that were shown it.
     fn poll_freeze(&mut self, id: TrackId, sessions: &Sessions) -> Option<Vec<SessionId>> {
         if std::mem::take(&mut self.freezes.has_frame) {
@@ -103,5 +157,31 @@ impl Shard {
         let cameras =
             video.filter_map(|slot| slot.forwarder.current()).filter(|id| id.track.source.first() == Source::Camera);
         cameras.filter_map(|id| Some(self.tracks.get(&id.track)?.rank(id.layer.into()))).max()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use plenary_model::NodeId;
+
+    use super::*;
+    use crate::io::Peer;
+
+    /// The first batch of these packets, each with the handle of its pull.
+    fn batch(packets: impl IntoIterator<Item = (u32, u64)>) -> Option<(u64, u64)> {
+        let (mut loss, peer) = (AudioLoss::default(), Peer::Node(NodeId::new(1)));
+        packets.into_iter().find_map(|(handle, sequence)| loss.handle_packet(Some(Upstream { peer, handle }), sequence))
+    }
+
+    #[test]
+    fn a_repair_counts_only_if_it_arrives_in_time() {
+        let repaired_after = |last| batch((0..5).chain(6..=last).chain([5]).chain(last + 1..99).map(|one| (1, one)));
+        assert_eq!([14, 15].map(repaired_after), [Some((50, 0)), Some((50, 1))]);
+    }
+
+    #[test]
+    fn an_outage_is_loss_but_a_new_pull_and_a_restart_are_not() {
+        let resumed = |handle, at| batch([(1, 0)].into_iter().chain((at..at + 60).map(|one| (handle, one))));
+        assert_eq!([resumed(1, 31), resumed(2, 31), resumed(1, 9_000)], [Some((50, 30)), Some((50, 0)), Some((50, 0))]);
     }
 }

@@ -9,7 +9,7 @@ use super::audio_copies::AudioCopies;
 use super::keyframe::KeyframeArbiter;
 use super::lag::LagMeter;
 use super::meter::LayerMeter;
-use super::quality::FreezeDetector;
+use super::quality::{AudioLoss, FreezeDetector};
 use crate::io::Peer;
 use crate::layer::{Budgets, LayerId, LayerShape, MAX_LAYERS};
 use crate::relay::{Gaps, Ring, Uplinks, WorkerLocation};
@@ -68,6 +68,7 @@ pub(super) struct Track {
     pub(super) budgets: Budgets,
     pub(super) reported: BTreeMap<Peer, Budgets>,
     pub(super) freezes: FreezeDetector,
+    pub(super) audio_loss: AudioLoss,
 }
 
 #[derive(Debug, Default)]
@@ -119,6 +120,7 @@ impl Track {
             budgets: Budgets::default(),
             reported: BTreeMap::new(),
             freezes: FreezeDetector::default(),
+            audio_loss: AudioLoss::default(),
         }
     }
 

@@ -66,3 +66,21 @@ fn a_camera_that_is_switched_off_does_not_freeze() {
     world.run(secs(2));
     assert_eq!([1, 2].map(|tag| freezes(&mut world, tag)), [(0, 0); 2]);
 }
+
+#[test]
+fn only_speech_that_a_relay_fails_to_repair_is_lost_for_the_listeners_behind_it() {
+    let mut world = World::new(4, &[1, 1]);
+    for (tag, worker) in [(1, 0), (2, 1)] {
+        world.join(tag, worker);
+    }
+    world.run(secs(2));
+    let mut percent_lost = |loss| {
+        world.links.loss = loss;
+        let before = stats(&mut world, 2).relayed_audio;
+        world.run(secs(10));
+        let after = stats(&mut world, 2).relayed_audio;
+        (after.lost - before.lost) * 100 / (after.packets - before.packets)
+    };
+    let [clean, repaired, broken] = [0, 10, 65].map(&mut percent_lost);
+    assert!(clean == 0 && repaired < 2 && broken > 10, "{clean} %, {repaired} %, {broken} %");
+}

@@ -2,7 +2,7 @@
 
 pub(crate) mod relays;
 mod report;
-mod topology;
+pub(super) mod topology;
 pub(crate) mod view;
 
 #[cfg(test)]

@@ -1,6 +1,7 @@
 //! The task that samples the workers and links, updates the metrics, and writes due periods to the directory.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,16 +11,18 @@ use plenary_api::balance::Clients;
 use plenary_api::ports::media::Media;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::model::{NodeId, QualityPeriod, QualityProblem, Timestamp};
-use plenary_directory::state::Command;
-use plenary_media::stats::QualityStats;
+use plenary_directory::model::{BadLink, MeetingId, QualityPeriod, QualityProblem, Timestamp};
+use plenary_directory::state::{Command, State};
+use plenary_media::stats::{DirectionStats, QualityStats};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::explain::topology::routes;
+use super::links::LinkSampler;
 use super::problems::OVERLOAD_PERCENT;
 use super::sampler::{Reading, Sampled, Sampler, SessionReading};
-use super::survey::{LinkQuality, Measurements, SINCE_VERSION, WorkerLoad};
+use super::survey::{Measurements, SINCE_VERSION, WorkerLoad};
 use crate::link::{LinkStats, MediaLink};
 use crate::ticks;
 use crate::workers::media_adapter::MediaAdapter;
@@ -69,7 +72,7 @@ impl QualityMonitor {
 
     async fn keep_sampling(&self, sampled: &Notify) {
         let mut seconds = ticks::interval(Duration::from_secs(1));
-        let mut links = BTreeMap::new();
+        let mut links = LinkSampler::default();
         loop {
             // The gauges cover one second each, so read all of them.
             let mut sums = vec![0; self.media.media_loads().len()];
@@ -77,13 +80,13 @@ impl QualityMonitor {
                 seconds.tick().await;
                 sums.iter_mut().zip(self.media.media_loads()).for_each(|(sum, load)| *sum += u32::from(load));
             }
-            self.sample_workers(sums.into_iter().map(|sum| sum / SAMPLE_SECONDS)).await;
-            self.sample_links(&mut links);
+            let bad_links = self.sample_links(&mut links);
+            self.sample_workers(sums.into_iter().map(|sum| sum / SAMPLE_SECONDS), &bad_links).await;
             sampled.notify_one();
         }
     }
 
-    async fn sample_workers(&self, loads: impl Iterator<Item = u32>) {
+    async fn sample_workers(&self, loads: impl Iterator<Item = u32>, bad_links: &[BadLink]) {
         let saturated = u32::from(OVERLOAD_PERCENT);
         let limit = if self.hard_limit == 0 { saturated } else { self.hard_limit.min(saturated) };
         let read = async |(worker, load): (u16, u32)| {
@@ -95,6 +98,13 @@ impl QualityMonitor {
         let workers = join_all((0..).zip(loads).map(read)).await;
         let (state, now, node) = (self.directory.read_local(), self.clock.now(), self.media.node().0);
         let (is_shedding, load) = (self.clients.is_shedding(Instant::now().into_std()), self.media.load(0));
+        let stores_relays = state.cluster_version() >= QualityPeriod::RELAYS_SINCE_VERSION;
+        let bad_links = if stores_relays && !bad_links.is_empty() {
+            let sessions = workers.iter().filter_map(|(_, sessions)| sessions.as_ref()).flatten();
+            bad_links_by_meeting(&state, sessions.map(|(meeting, _)| *meeting).collect(), bad_links)
+        } else {
+            BTreeMap::new()
+        };
 
         let mut latest = self.measurements.0.lock();
         (latest.load_percent, latest.workers) = (load.percent(), workers.iter().map(|(load, _)| *load).collect());
@@ -106,7 +116,9 @@ impl QualityMonitor {
             let reading = |(meeting, stats): (_, QualityStats)| {
                 let session = state.participant(meeting, stats.participant).and_then(|one| one.session.as_ref());
                 let opened_at = session.filter(|open| open.id == stats.session).map(|open| open.opened_at);
-                SessionReading { meeting, opened_at, stats }
+                let relayed_audio = if stores_relays { stats.relayed_audio } else { DirectionStats::default() };
+                let bad_links = bad_links.get(&meeting).cloned().unwrap_or_default();
+                SessionReading { meeting, opened_at, bad_links, stats: QualityStats { relayed_audio, ..stats } }
             };
             let sessions = sessions.into_iter().map(reading).collect();
             let reading = Reading { worker, load_percent, sessions };
@@ -115,12 +127,19 @@ impl QualityMonitor {
         publish(&latest.sampler, now);
     }
 
-    /// Measures the links against `before`, which has their counters at the previous sample.
-    fn sample_links(&self, before: &mut BTreeMap<NodeId, LinkStats>) {
-        let links = self.links.stats();
-        let quality = links.iter().map(|link| link_quality(before.get(&link.peer), link)).collect();
-        self.measurements.0.lock().links = quality;
-        *before = links.into_iter().map(|link| (link.peer, link)).collect();
+    /// Measures the links to the members, and returns the bad ones, those with the most loss first.
+    fn sample_links(&self, sampler: &mut LinkSampler) -> Vec<BadLink> {
+        let state = self.directory.read_local();
+        let stats = self.links.stats().into_iter().filter(|link| state.node(link.peer).is_some());
+        let with_need = |link: LinkStats| {
+            let is_needed = self.links.needs(link.peer);
+            (link, is_needed)
+        };
+        let links = sampler.handle_reading(self.media.node().0, stats.map(with_need));
+        let mut bad: Vec<BadLink> = links.iter().filter_map(|link| link.bad).collect();
+        bad.sort_by_key(|link| Reverse(link.loss_permille));
+        self.measurements.0.lock().links = links;
+        bad
     }
 
     async fn write_due(&self) {
@@ -155,18 +174,18 @@ impl QualityMonitor {
     }
 }
 
-fn link_quality(before: Option<&LinkStats>, now: &LinkStats) -> LinkQuality {
-    // The packet counters start again with each connection.
-    let same = before.filter(|before| before.ups == now.ups);
-    let added = |count: fn(&LinkStats) -> u64| count(now).saturating_sub(same.map_or(0, count));
-    // What was dropped while the connection was being established says nothing about the network.
-    let dropped = if same.is_some() { added(|link| link.dropped + link.displacing) } else { 0 };
-    let (sent, lost) = (added(|link| link.packets_sent) + dropped, added(|link| link.packets_lost) + dropped);
-    LinkQuality {
-        peer: now.peer,
-        round_trip_ms: now.rtt_micros.map(|micros| (micros / 100) as f64 / 10.0),
-        loss_percent: (lost * 1000).checked_div(sent).map(|permille| permille.min(1000) as f64 / 10.0),
-    }
+/// The bad links that carry each of these meetings.
+fn bad_links_by_meeting(
+    state: &State,
+    meetings: BTreeSet<MeetingId>,
+    bad: &[BadLink],
+) -> BTreeMap<MeetingId, Vec<BadLink>> {
+    let used_by = |id: MeetingId| {
+        let routes = routes(state, state.meeting(id)?);
+        let used = bad.iter().filter(|link| routes.contains_key(&link.ends()));
+        Some((id, used.copied().take(QualityPeriod::BAD_LINKS_MAX).collect()))
+    };
+    meetings.into_iter().filter_map(used_by).collect()
 }
 
 /// Updates the metrics with the samples that were taken at `now`.
@@ -182,6 +201,7 @@ fn publish(sampler: &Sampler, now: Timestamp) {
             QualityProblem::DownlinkLoss => "downlink_loss",
             QualityProblem::LowBandwidth => "low_bandwidth",
             QualityProblem::HighDelay => "high_delay",
+            QualityProblem::RelayLoss => "relay_loss",
         };
         gauge!("plenary_quality_problem_sessions", "problem" => label)
             .set(count(&|one| one.problems.contains(&problem)));

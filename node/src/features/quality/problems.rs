@@ -12,6 +12,9 @@ use plenary_media::stats::{DirectionStats, LayerRank, QualityStats};
 /// redundant audio hide lower loss.
 const LOSS_PERMILLE: (u32, u32) = (50, 30);
 
+/// The same for relayed audio, which is counted after all repairs.
+const RELAY_LOSS_PERMILLE: (u32, u32) = (30, 10);
+
 /// Fewer lost packets than this in one sample may be chance.
 const MIN_LOST: u32 = 5;
 
@@ -60,6 +63,8 @@ pub(super) fn sample(
         available_kbps,
         load_percent: at.load_percent,
         problems: problems(before, now, at.load_percent, known),
+        relayed_audio: relayed_audio(before, now),
+        bad_links: Vec::new(),
     }
 }
 
@@ -73,19 +78,24 @@ pub(super) fn problems(
     let uplink = traffic(before.map(|before| before.uplink).unwrap_or_default(), now.uplink, 0);
     let downlink = traffic(before.map(|before| before.downlink).unwrap_or_default(), now.downlink, 0);
     let threshold = |problem, (begins, ends): (u32, u32)| if known.contains(&problem) { ends } else { begins };
-    let is_lossy = |problem, traffic: &Traffic| {
-        traffic.lost >= MIN_LOST && traffic.loss_permille() >= Some(threshold(problem, LOSS_PERMILLE))
+    let is_lossy = |problem, traffic: &Traffic, permille| {
+        traffic.lost >= MIN_LOST && traffic.loss_permille() >= Some(threshold(problem, permille))
     };
     let has = |problem: &QualityProblem| match *problem {
         QualityProblem::Overload => load_percent >= OVERLOAD_PERCENT,
-        QualityProblem::UplinkLoss => is_lossy(*problem, &uplink),
+        QualityProblem::UplinkLoss => is_lossy(*problem, &uplink, LOSS_PERMILLE),
         QualityProblem::UplinkFreezes => uplink.freezes > 0,
-        QualityProblem::DownlinkLoss => is_lossy(*problem, &downlink),
+        QualityProblem::DownlinkLoss => is_lossy(*problem, &downlink, LOSS_PERMILLE),
         // Video is often paused for a moment while the estimate of a new session rises.
         QualityProblem::LowBandwidth => now.lacks_bandwidth && before.is_some_and(|before| before.lacks_bandwidth),
         QualityProblem::HighDelay => round_trip_ms(now) >= Some(threshold(*problem, ROUND_TRIP_MS)),
+        QualityProblem::RelayLoss => is_lossy(*problem, &relayed_audio(before, now), RELAY_LOSS_PERMILLE),
     };
     QualityProblem::ALL.into_iter().filter(has).collect()
+}
+
+fn relayed_audio(before: Option<&QualityStats>, now: &QualityStats) -> Traffic {
+    traffic(before.map(|before| before.relayed_audio).unwrap_or_default(), now.relayed_audio, 0)
 }
 
 fn round_trip_ms(stats: &QualityStats) -> Option<u32> {

@@ -103,6 +103,7 @@ mod tests {
             path: PathStats { round_trip: None, lost: None, estimate: None, transport: None },
             uplink: DirectionStats::default(),
             downlink: DirectionStats::default(),
+            relayed_audio: DirectionStats::default(),
             lacks_bandwidth: false,
         };
         let mut rating = Rating::new(stats);

@@ -1,14 +1,14 @@
 //! Keeps the periods of this node's sessions until they are due, and hands them out in batches. It does no I/O.
 //!
-//! A participant's periods are due after their first sample, when a problem begins, soon after one ends, once a minute,
-//! and when the session has ended. Viewers are sampled, but have no history.
+//! A participant's periods are due after their first sample, when a problem or a bad link begins, soon after one ends,
+//! once a minute, and when the session has ended. Viewers are sampled, but have no history.
 
 #[cfg(test)]
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plenary_directory::model::{MeetingId, NodeId, ParticipantId, QualityPeriod, QualityProblem, SessionId, Timestamp};
+use plenary_directory::model::{BadLink, MeetingId, NodeId, ParticipantId, QualityPeriod, SessionId, Timestamp};
 use plenary_directory::state::{QUALITY_BATCH_MAX, QualityReport, append_period};
 use plenary_media::stats::QualityStats;
 
@@ -35,6 +35,8 @@ pub(super) struct SessionReading {
     pub(super) meeting: MeetingId,
     /// When the session began, if that is known.
     pub(super) opened_at: Option<Timestamp>,
+    /// The bad links on which this node sends the meeting's media.
+    pub(super) bad_links: Vec<BadLink>,
     pub(super) stats: QualityStats,
 }
 
@@ -56,23 +58,21 @@ pub(super) struct Sampled {
     pub(super) latest: QualityPeriod,
     /// The periods since the last report.
     unreported: Vec<QualityPeriod>,
-    /// The end of the last reported period, and its problems.
-    reported: Option<(Timestamp, BTreeSet<QualityProblem>)>,
+    /// The last sample that was reported.
+    reported: Option<QualityPeriod>,
 }
 
 impl Sampled {
     fn is_due(&self) -> bool {
-        let Some((at, problems)) = &self.reported else { return !self.unreported.is_empty() };
-        let waited = self.latest.to.millis_since(*at);
+        let Some(reported) = &self.reported else { return !self.unreported.is_empty() };
+        let waited = self.latest.to.millis_since(reported.to);
         self.unreported.iter().any(|one| {
-            waited >= STEADY_MS
-                || !one.problems.is_subset(problems)
-                || waited >= RECOVERY_MS && one.problems != *problems
+            waited >= STEADY_MS || !reported.has_faults_of(one) || waited >= RECOVERY_MS && !one.has_faults_of(reported)
         })
     }
 
     fn take_report(&mut self, was_shed: bool) -> QualityReport {
-        self.reported = Some((self.latest.to, self.latest.problems.clone()));
+        self.reported = Some(self.latest.clone());
         let periods = std::mem::take(&mut self.unreported);
         QualityReport { meeting: self.meeting, participant: self.stats.participant, periods, was_shed }
     }
@@ -91,12 +91,13 @@ impl Sampler {
         let load_percent = if self.stalled.remove(&worker) { 100 } else { load_percent };
         let open: BTreeSet<SessionId> = sessions.iter().map(|one| one.stats.session).collect();
         self.end_sessions(is_shedding, |one| one.latest.worker == worker && !open.contains(&one.stats.session));
-        for SessionReading { meeting, opened_at, stats } in sessions {
+        for SessionReading { meeting, opened_at, bad_links, stats } in sessions {
             let known = self.sessions.remove(&stats.session);
             let from = known.as_ref().map(|known| known.latest.to).or(opened_at).unwrap_or(now).min(now);
             let at = Circumstances { from, to: now, node, worker, load_percent };
             let problems = known.as_ref().map(|known| known.latest.problems.clone()).unwrap_or_default();
-            let latest = sample(at, known.as_ref().map(|known| &known.stats), &stats, &problems);
+            let before = known.as_ref().map(|known| &known.stats);
+            let latest = QualityPeriod { bad_links, ..sample(at, before, &stats, &problems) };
             let (mut unreported, reported) = known.map(|known| (known.unreported, known.reported)).unwrap_or_default();
             if !stats.view_only {
                 match unreported.last_mut().filter(|last| last.is_continued_by(&latest)) {
@@ -137,13 +138,16 @@ impl Sampler {
     /// Takes as many due reports as fit into one command: those of ended sessions, then those that have waited longest.
     pub(super) fn take_batch(&mut self) -> Vec<QualityReport> {
         let (mut batch, mut room) = (Vec::new(), QUALITY_BATCH_MAX);
-        let mut fits = |periods: usize| room.checked_sub(periods.max(1)).map(|left| room = left).is_some();
-        while let Some(report) = self.ended.pop_if(|report| fits(report.periods.len())) {
+        let mut fits = |periods: &[QualityPeriod]| {
+            let size = periods.len() + periods.iter().filter(|one| !one.bad_links.is_empty()).count();
+            room.checked_sub(size.max(1)).map(|left| room = left).is_some()
+        };
+        while let Some(report) = self.ended.pop_if(|report| fits(&report.periods)) {
             batch.push(report);
         }
         let mut due: Vec<&mut Sampled> = self.sessions.values_mut().filter(|one| one.is_due()).collect();
-        due.sort_by_key(|one| one.reported.as_ref().map(|(at, _)| *at));
-        batch.extend(due.into_iter().take_while(|one| fits(one.unreported.len())).map(|one| one.take_report(false)));
+        due.sort_by_key(|one| one.reported.as_ref().map(|reported| reported.to));
+        batch.extend(due.into_iter().take_while(|one| fits(&one.unreported)).map(|one| one.take_report(false)));
         batch
     }
 

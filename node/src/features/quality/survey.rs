@@ -7,10 +7,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use plenary_cluster::raft::Rpc;
-use plenary_directory::model::{MeetingId, Node, NodeId, ParticipantId, QualityPeriod};
+use plenary_directory::model::{MeetingId, Node, ParticipantId, QualityPeriod};
 use plenary_directory::state::QualityReport;
 use serde::{Deserialize, Serialize};
 
+use super::links::LinkQuality;
 use super::sampler::Sampler;
 use crate::link::request_tag;
 
@@ -71,17 +72,12 @@ pub(super) struct Count {
     pub(super) poor: u32,
 }
 
-/// The media link to another node during the last sample.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
-pub(super) struct LinkQuality {
-    pub(super) peer: NodeId,
-    /// `None` while the link is down.
-    pub(super) round_trip_ms: Option<f64>,
-    /// The share of packets to the peer that were lost or dropped; `None` if none were sent.
-    pub(super) loss_percent: Option<f64>,
-}
-
 impl Measurements {
+    /// The links from this node that are connected or needed.
+    pub(crate) fn links(&self) -> Vec<LinkQuality> {
+        self.0.lock().links.clone()
+    }
+
     pub(super) fn survey(&self, meeting: Option<MeetingId>) -> Survey {
         let latest = self.0.lock();
         let mut shares = BTreeMap::new();
@@ -125,5 +121,9 @@ pub(super) async fn ask(rpc: &dyn Rpc, node: &Node, meeting: Option<MeetingId>) 
     serde_json::to_writer(&mut request, &meeting).expect("an id is plain data");
     let response = rpc.call(node.id, node.addresses.control, request.into(), TIMEOUT).await;
     let response = response.map_err(|error| format!("does not respond ({error})"))?;
-    serde_json::from_slice(&response).map_err(|error| format!("sent an unreadable response ({error})"))
+    let mut survey: Survey =
+        serde_json::from_slice(&response).map_err(|error| format!("sent an unreadable response ({error})"))?;
+    // Release 0.6.0 lists idle links too.
+    survey.links.retain(|link| !link.is_idle());
+    Ok(survey)
 }

@@ -173,6 +173,8 @@ impl Population {
                 available_kbps: Some(5_000),
                 load_percent: 50,
                 problems: [].into(),
+                relayed_audio: Traffic::default(),
+                bad_links: Vec::new(),
             };
             QualityReport { meeting, participant, periods: vec![period], was_shed: false }
         };

@@ -1,7 +1,9 @@
 //! Which cause each kind of history is attributed to.
 
 use plenary_directory::model::MediaTransport;
-use plenary_directory::model::QualityProblem::{DownlinkLoss, HighDelay, Overload, UplinkFreezes, UplinkLoss};
+use plenary_directory::model::QualityProblem::{
+    DownlinkLoss, HighDelay, Overload, RelayLoss, UplinkFreezes, UplinkLoss,
+};
 use uuid::Uuid;
 
 use super::*;
@@ -36,6 +38,8 @@ pub(crate) fn period(from: u32, to: u32, problems: &[QualityProblem]) -> Quality
         available_kbps: Some(150),
         load_percent: if has(Overload) { 97 } else { 20 },
         problems: problems.iter().copied().collect(),
+        relayed_audio: traffic(has(RelayLoss), false),
+        bad_links: Vec::new(),
     }
 }
 
@@ -113,6 +117,36 @@ fn freezes_that_no_sender_explains_point_to_the_relays() {
         [(Symptom::UplinkFreezes, Cause::Sender)]
     );
     assert_eq!(received(&[with_freezes(period(0, 60, &[Overload]), 4)], &[]), []);
+}
+
+/// A period on node 2, whose link to node 1 has this loss.
+pub(crate) fn sending(from: u32, to: u32, loss_permille: u32) -> QualityPeriod {
+    let node = NodeId::new(2);
+    let link = BadLink { from: node, to: NodeId::new(1), loss_permille: Some(loss_permille), full_at_kbps: None };
+    QualityPeriod { node, bad_links: vec![link], ..period(from, to, &[]) }
+}
+
+#[test]
+fn lost_speech_counts_against_the_listener_unless_only_a_sender_explains_it() {
+    let (listener, id) = ([period(0, 60, &[RelayLoss]), period(60, 90, &[])], ParticipantId::from_uuid(Uuid::nil()));
+    let judge = |others: &[QualityPeriod]| {
+        let (mut findings, theirs) = (own_findings(&listener, false), own_findings(others, false));
+        let senders: Vec<_> = theirs.iter().map(|one| (id, one)).collect();
+        attribute_to_links(&mut findings, &link_findings(others.iter()), &senders);
+        (rating(&listener, &findings, &[]), findings.first().and_then(|one| one.link).map(|link| link.from.number()))
+    };
+    assert_eq!(judge(&[]), (Rating::Poor, None));
+    assert_eq!(judge(&[period(0, 60, &[UplinkLoss])]), (Rating::Good, None));
+    assert_eq!(judge(&[period(0, 5, &[UplinkLoss]), sending(200, 260, 450)]), (Rating::Poor, None));
+    assert_eq!(judge(&[period(0, 60, &[UplinkLoss]), sending(0, 60, 450)]), (Rating::Poor, Some(2)));
+}
+
+#[test]
+fn a_bad_link_is_found_once_and_does_not_count_against_those_who_stored_it() {
+    let periods = [sending(10, 40, 100), sending(10, 40, 100), sending(100, 120, 20)];
+    let [found] = link_findings(periods.iter())[..] else { panic!("one link") };
+    assert_eq!((found.from, found.to, found.link.loss_permille), (at(10), at(120), Some(80)));
+    assert_eq!(rating(&periods, &own_findings(&periods, true), &[]), Rating::Good);
 }
 
 #[test]

@@ -17,13 +17,14 @@ pub use periods::append_period;
 
 use crate::format::{enum_layout, struct_layout};
 use crate::model::{
-    LayerSeconds, MediaTransport, MeetingId, MoveCause, NodeId, NodeMove, ParticipantId, QualityPeriod, QualityProblem,
-    Timestamp, Traffic,
+    BadLink, LayerSeconds, MediaTransport, MeetingId, MoveCause, NodeId, NodeMove, ParticipantId, QualityPeriod,
+    QualityProblem, Timestamp, Traffic,
 };
 use crate::state::invariant::ensure;
 use crate::state::{Applied, State};
 
-/// The maximum number of reports, and of periods, in one command. This many always fit into a log entry.
+/// The maximum number of reports, and of periods, in one command. This many always fit into a log entry, if a
+/// period with bad links counts as two.
 pub const QUALITY_BATCH_MAX: usize = 150;
 
 /// With more sessions in the cluster than this, histories are compact. Every node holds all of them in memory, and
@@ -53,7 +54,8 @@ struct_layout!(QualityPeriod {
     available_kbps,
     load_percent,
     problems,
-});
+} since 7 { relayed_audio, bad_links });
+struct_layout!(BadLink { from, to, loss_permille, full_at_kbps });
 struct_layout!(Traffic { packets, lost, kilobits, freezes, layers });
 struct_layout!(LayerSeconds { small, medium, large });
 struct_layout!(NodeMove { at, from, to, cause });
@@ -66,6 +68,7 @@ enum_layout!(QualityProblem {
     3 since 3: DownlinkLoss,
     4 since 3: LowBandwidth,
     5 since 3: HighDelay,
+    6 since 7: RelayLoss,
 });
 
 impl State {

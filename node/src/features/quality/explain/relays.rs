@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::BoxFuture;
-use plenary_api::ports::relays::{RelayStatus, Relays};
+use plenary_api::ports::relays::{RelayCondition, RelayStatus, Relays};
 use plenary_directory::model::{Meeting, MeetingStatus, NodeId, NodeStatus};
 use plenary_directory::state::State;
 
@@ -29,12 +29,13 @@ impl Relays for ClusterRelays {
     }
 }
 
-/// Every link that a node has measured or that a live meeting needs.
+/// Every link that is connected, or that a live meeting needs.
 pub(super) fn relays(state: &State, surveys: &Surveys) -> Vec<RelayStatus> {
     let unmeasured = |from_node_id, to_node_id| RelayStatus {
         from_node_id,
         to_node_id,
         publishers: 0,
+        condition: RelayCondition::Unknown,
         up: None,
         round_trip_ms: None,
         loss_percent: None,
@@ -43,10 +44,10 @@ pub(super) fn relays(state: &State, surveys: &Surveys) -> Vec<RelayStatus> {
     for (from, survey) in surveys {
         for link in survey.iter().flat_map(|survey| &survey.links).filter(|link| state.node(link.peer).is_some()) {
             let (round_trip_ms, loss_percent) = (link.round_trip_ms, link.loss_percent);
-            let up = Some(round_trip_ms.is_some());
+            let (condition, up) = (link.condition(), Some(round_trip_ms.is_some()));
             all.insert(
                 (*from, link.peer),
-                RelayStatus { up, round_trip_ms, loss_percent, ..unmeasured(*from, link.peer) },
+                RelayStatus { condition, up, round_trip_ms, loss_percent, ..unmeasured(*from, link.peer) },
             );
         }
     }

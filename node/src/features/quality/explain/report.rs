@@ -4,20 +4,24 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use plenary_api::features::quality::{MeetingQuality, QualitySummary};
-use plenary_directory::model::{Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, QualityPeriod, Timestamp};
+use plenary_api::ports::relays::RelayCondition;
+use plenary_directory::model::{
+    BadLink, Meeting, MeetingId, MeetingStatus, NodeId, ParticipantId, QualityPeriod, Timestamp,
+};
 use plenary_directory::state::State;
 
 use super::Surveys;
 use super::topology::{self, count};
-use super::view::{Explanation, MeetingExplanation, MeetingSummary, Relay, Trouble, TroubleKind};
+use super::view::{Explanation, MeetingExplanation, MeetingSummary, Trouble, TroubleKind};
+use crate::features::quality::links::{self, LinkQuality};
 use crate::features::quality::problems::OVERLOAD_PERCENT;
 use crate::features::quality::survey::{Share, Survey};
 
 /// The maximum number of names or meetings in one message.
 const LISTED_MAX: usize = 5;
 
-/// The loss in percent from which a relay is a problem. Its loss hits everyone behind it, and adds to their own.
-const RELAY_LOSS_PERCENT: f64 = 2.0;
+/// The links that are down, lossy or full, by their sending and receiving nodes.
+type BadRelays<'s> = BTreeMap<(NodeId, NodeId), &'s LinkQuality>;
 
 pub(super) fn explanation(
     state: &State,
@@ -30,13 +34,15 @@ pub(super) fn explanation(
     for share in responses(surveys).flat_map(|(_, survey)| &survey.shares) {
         *poor.entry(share.meeting).or_default() += share.participants.poor + share.viewers.poor;
     }
-    let summarise = |one: &Meeting| summary(state, one, surveys, poor.get(&one.id).copied().unwrap_or(0));
+    let bad = bad_relays(surveys);
+    let summarise = |one: &Meeting| summary(state, one, surveys, poor.get(&one.id).copied().unwrap_or(0), &bad);
     let record = id.and_then(|id| state.meeting(id));
-    let meeting = record.map(|record| meeting(state, record, summarise(record), surveys, now));
+    let (meeting, past) = record.map(|record| meeting(state, record, summarise(record), surveys, now)).unzip();
     let is_live = |one: &&Meeting| matches!(one.status, MeetingStatus::Live | MeetingStatus::Paused);
     let mut live_meetings: Vec<_> =
         state.meetings().filter(|one| record.is_none() && is_live(one)).map(summarise).collect();
-    live_meetings.sort_by_key(|one| Reverse((one.poor + one.unknown, one.participants + one.viewers)));
+    live_meetings
+        .sort_by_key(|one| Reverse((one.poor + one.unknown, one.bad_relays.len(), one.participants + one.viewers)));
 
     let mut problems: Vec<Trouble> = (!quorum).then(no_quorum).into_iter().collect();
     for (node, survey) in surveys {
@@ -45,15 +51,28 @@ pub(super) fn explanation(
             Err(reason) => problems.push(no_response(state, id, *node, reason)),
         }
     }
-    problems.extend(meeting.iter().flat_map(|meeting| &meeting.relays).filter_map(bad_relay));
+    for (ends, link) in bad {
+        if meeting.as_ref().is_none_or(|one| one.summary.bad_relays.contains(&ends)) {
+            let carried = live_meetings.iter().filter(|one| one.bad_relays.contains(&ends));
+            problems.push(bad_relay(ends, link, carried.map(|one| one.id.to_string()).collect()));
+        }
+    }
+    problems.extend(past.into_iter().flatten());
     Explanation { quorum, problems, meeting, live_meetings }
+}
+
+fn bad_relays(surveys: &Surveys) -> BadRelays<'_> {
+    let all =
+        responses(surveys).flat_map(|(from, survey)| survey.links.iter().map(move |link| ((from, link.peer), link)));
+    all.filter(|(_, link)| link.condition() != RelayCondition::Up).collect()
 }
 
 fn responses(surveys: &Surveys) -> impl Iterator<Item = (NodeId, &Survey)> {
     surveys.iter().filter_map(|(node, survey)| Some((*node, survey.as_ref().ok()?)))
 }
 
-fn summary(state: &State, meeting: &Meeting, surveys: &Surveys, poor: u32) -> MeetingSummary {
+fn summary(state: &State, meeting: &Meeting, surveys: &Surveys, poor: u32, bad: &BadRelays<'_>) -> MeetingSummary {
+    let routes = if bad.is_empty() { BTreeMap::new() } else { topology::routes(state, meeting) };
     let sessions = state.connected(meeting.id).filter_map(|one| one.session.as_ref());
     let unknown = sessions.filter(|open| surveys.get(&open.node).is_some_and(Result::is_err)).count();
     let status = match meeting.status {
@@ -72,22 +91,26 @@ fn summary(state: &State, meeting: &Meeting, surveys: &Surveys, poor: u32) -> Me
         viewers: state.audience(meeting.id),
         poor,
         unknown: u32::try_from(unknown).unwrap_or(u32::MAX),
+        bad_relays: routes.into_keys().filter(|ends| bad.contains_key(ends)).collect(),
     }
 }
 
+/// Explains a meeting, and lists the links that were bad during it but are not now.
 fn meeting(
     state: &State,
     record: &Meeting,
     summary: MeetingSummary,
     surveys: &Surveys,
     now: Timestamp,
-) -> MeetingExplanation {
+) -> (MeetingExplanation, Vec<Trouble>) {
     let mut unreported: BTreeMap<ParticipantId, Vec<QualityPeriod>> = BTreeMap::new();
     for (id, periods) in responses(surveys).flat_map(|(_, survey)| &survey.unreported) {
         unreported.entry(*id).or_default().extend_from_slice(periods);
     }
-    let mut quality: Vec<QualitySummary> =
-        MeetingQuality::with_unreported(state, record, now, unreported).summaries(None).collect();
+    let history = MeetingQuality::with_unreported(state, record, now, unreported);
+    let past = history.bad_links().filter(|(link, _)| !summary.bad_relays.contains(&link.ends()));
+    let past = past.map(|(link, time)| past_bad_relay(&link, &time)).collect();
+    let mut quality: Vec<QualitySummary> = history.summaries(None).collect();
     quality.sort_by_key(|one| (one.rating, !one.ongoing));
     let mut former = BTreeMap::new();
     for node in quality.iter().filter(|one| !one.connected).filter_map(|one| one.node_id) {
@@ -95,7 +118,7 @@ fn meeting(
     }
     let (nodes, relays) =
         (topology::nodes(state, record.id, surveys, &former), topology::relays(state, record, surveys));
-    MeetingExplanation { summary, nodes, relays, quality }
+    (MeetingExplanation { summary, nodes, relays, quality }, past)
 }
 
 fn no_quorum() -> Trouble {
@@ -163,22 +186,35 @@ fn overloads(state: &State, id: Option<MeetingId>, node: NodeId, survey: &Survey
     problems
 }
 
-fn bad_relay(relay: &Relay) -> Option<Trouble> {
-    let Relay { from, to, .. } = *relay;
-    let loss = relay
-        .loss_percent
-        .filter(|loss| *loss >= RELAY_LOSS_PERCENT)
-        .map(|loss| format!("loses {loss} % of its packets"));
-    let what = if relay.up? { loss? } else { "is down".to_owned() };
-    Some(Trouble {
-        kind: TroubleKind::BadRelay,
-        node: Some(from),
-        worker: None,
-        message: format!("The relay from node {from} to node {to} {what}. This affects everyone on node {to}."),
-        advice: format!(
-            "Check the network and the firewall between the two nodes: run `plenary doctor` on node {from}."
+/// A link that is down, lossy or full now. `meetings` are those that use it.
+fn bad_relay((from, to): (NodeId, NodeId), link: &LinkQuality, meetings: Vec<String>) -> Trouble {
+    let (fault, advice) = match link.bad.filter(|_| link.condition() != RelayCondition::Down) {
+        Some(bad) => (links::present_fault(&bad), links::advice(&bad)),
+        None => (
+            format!("link from node {from} to node {to} is down"),
+            "check that both nodes run, and allow UDP between their `media_link.advertise` addresses".to_owned(),
         ),
-    })
+    };
+    let carries = list(meetings).map(|meetings| format!(" It carries {meetings}.")).unwrap_or_default();
+    let message = format!("The {fault}. This affects everyone on node {to} who receives media over it.{carries}");
+    Trouble { kind: TroubleKind::BadRelay, node: Some(from), worker: None, message, advice: sentence(&advice) }
+}
+
+fn past_bad_relay(link: &BadLink, time: &str) -> Trouble {
+    Trouble {
+        kind: TroubleKind::PastBadRelay,
+        node: Some(link.from),
+        worker: None,
+        message: format!("The {} {time}, while it carried this meeting.", links::past_fault(link)),
+        advice: sentence(&links::advice(link)),
+    }
+}
+
+/// Adds a capital letter and a full stop.
+fn sentence(text: &str) -> String {
+    let mut sentence = format!("{text}.");
+    sentence.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+    sentence
 }
 
 /// The names of a meeting's participants on a node, or on one of its workers. `None` if there are none.

@@ -2,14 +2,19 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
-use plenary_directory::model::{Device, NodeAddresses, ParticipantId, PublishedTrack, Role, RoomId, SessionId, Source};
+use plenary_api::ports::relays::RelayCondition;
+use plenary_directory::model::{
+    BadLink, Device, MediaTransport, NodeAddresses, ParticipantId, PublishedTrack, QualityPeriod, Role, RoomId,
+    SessionId, Source, Traffic,
+};
 use plenary_directory::state::{Applied, Command, NewMeeting, Proposal, ProposalId};
 use uuid::Uuid;
 
 use super::report::explanation;
 use super::view::TroubleKind;
 use super::*;
-use crate::features::quality::survey::{Count, LinkQuality, Share, WorkerLoad};
+use crate::features::quality::links::LinkQuality;
+use crate::features::quality::survey::{Count, Share, WorkerLoad};
 
 fn meeting(n: u128) -> MeetingId {
     MeetingId::from_uuid(Uuid::from_u128(n))
@@ -57,15 +62,24 @@ fn state() -> State {
     state
 }
 
-/// The response of a node whose worker 1 has this load, and whose link to `peer` has this loss.
-fn survey(load_percent: u8, peer: u64, loss: f64) -> Survey {
+/// The response of a node whose worker 1 has this load, and whose link to `peer` has this loss in tenths of a percent.
+fn survey(load_percent: u8, peer: u64, loss: u32) -> Survey {
+    let (from, to) = (NodeId::new(3 - peer), NodeId::new(peer));
+    let link = LinkQuality {
+        peer: to,
+        round_trip_ms: Some(1.5),
+        loss_percent: Some(f64::from(loss) / 10.0),
+        is_needed: true,
+        is_at_limit: false,
+        bad: (loss > 0).then_some(BadLink { from, to, loss_permille: Some(loss), full_at_kbps: None }),
+    };
     let is_overloaded = load_percent >= 90;
     let participants = Count { all: 1, poor: is_overloaded.into() };
     Survey {
         load_percent: 50,
         workers: vec![WorkerLoad { load_percent: 3, is_overloaded: false }, WorkerLoad { load_percent, is_overloaded }],
         shares: vec![Share { meeting: meeting(2), worker: 1, participants, viewers: Count::default() }],
-        links: vec![LinkQuality { peer: NodeId::new(peer), round_trip_ms: Some(1.5), loss_percent: Some(loss) }],
+        links: vec![link],
         unreported: Vec::new(),
     }
 }
@@ -77,26 +91,27 @@ fn explained(quorum: bool, surveys: [Result<Survey, String>; 2], id: Option<Meet
 
 #[test]
 fn an_overloaded_worker_and_a_lossy_relay_are_named_with_those_affected() {
-    let all = explained(true, [Ok(survey(20, 2, 4.5)), Ok(survey(97, 1, 0.0))], Some(meeting(2)));
+    let all = explained(true, [Ok(survey(20, 2, 45)), Ok(survey(97, 1, 0))], Some(meeting(2)));
     let [worker, relay] = &all.problems[..] else { panic!("{:?}", all.problems) };
     assert!(worker.message.starts_with("Worker 1 of node 2 is overloaded, at 97 % load. On it: Bob."), "{worker:?}");
     assert!(worker.advice.contains("media.sessions_per_shard"), "worker 0 is idle: {worker:?}");
-    assert!(relay.message.starts_with("The relay from node 1 to node 2 loses 4.5 % of its packets."), "{relay:?}");
+    assert!(relay.message.starts_with("The link from node 1 to node 2 loses 4.5 % of its packets."), "{relay:?}");
     assert_eq!(all.meeting.unwrap().relays.len(), 2);
 }
 
 #[test]
 fn the_relays_of_the_cluster_include_those_of_a_node_that_does_not_respond() {
-    let surveys = (1..).map(NodeId::new).zip([Ok(survey(20, 2, 4.5)), Err("does not respond".to_owned())]).collect();
+    let surveys = (1..).map(NodeId::new).zip([Ok(survey(20, 2, 45)), Err("does not respond".to_owned())]).collect();
     let relays = relays::relays(&state(), &surveys);
     let found =
         Vec::from_iter(relays.iter().map(|one| (one.to_node_id.number(), one.publishers, one.up, one.loss_percent)));
     assert_eq!(found, [(2, 1, Some(true), Some(4.5)), (1, 1, None, None)]);
+    assert_eq!([relays[0].condition, relays[1].condition], [RelayCondition::Lossy, RelayCondition::Unknown]);
 }
 
 #[test]
 fn without_a_quorum_and_a_response_the_known_facts_remain() {
-    let all = explained(false, [Ok(survey(20, 2, 0.0)), Err("does not respond".to_owned())], Some(meeting(2)));
+    let all = explained(false, [Ok(survey(20, 2, 0)), Err("does not respond".to_owned())], Some(meeting(2)));
     assert_eq!(
         all.problems.iter().map(|one| one.kind).collect::<Vec<_>>(),
         [TroubleKind::NoQuorum, TroubleKind::NoResponse]
@@ -109,7 +124,7 @@ fn without_a_quorum_and_a_response_the_known_facts_remain() {
 
 #[test]
 fn the_list_begins_with_the_worst_meeting() {
-    let all = explained(true, [Ok(survey(20, 2, 0.0)), Ok(survey(97, 1, 0.0))], None);
+    let all = explained(true, [Ok(survey(20, 2, 0)), Ok(survey(97, 1, 0))], None);
     let meetings: Vec<_> = all.live_meetings.iter().map(|one| (one.id, one.poor)).collect();
     assert_eq!(meetings, [(meeting(2), 1), (meeting(1), 0)]);
     assert!(
@@ -121,9 +136,51 @@ fn the_list_begins_with_the_worst_meeting() {
 
 #[test]
 fn a_worker_that_has_only_reached_the_limit_is_not_called_overloaded() {
-    let mut busy = survey(55, 1, 0.0);
+    let mut busy = survey(55, 1, 0);
     busy.workers[1].is_overloaded = true;
-    let all = explained(true, [Ok(survey(20, 2, 0.0)), Ok(busy)], Some(meeting(2)));
+    let all = explained(true, [Ok(survey(20, 2, 0)), Ok(busy)], Some(meeting(2)));
     let [worker] = &all.problems[..] else { panic!("{:?}", all.problems) };
     assert!(worker.message.starts_with("Worker 1 of node 2 has reached `media.hard_limit`, at 55 %"), "{worker:?}");
+}
+
+#[test]
+fn the_list_names_a_lossy_link_and_begins_with_the_meeting_that_uses_it() {
+    let all = explained(true, [Ok(survey(20, 2, 100)), Ok(survey(20, 1, 0))], None);
+    let meetings: Vec<_> = all.live_meetings.iter().map(|one| (one.id, one.bad_relays.clone())).collect();
+    assert_eq!(meetings, [(meeting(2), vec![(NodeId::new(1), NodeId::new(2))]), (meeting(1), Vec::new())]);
+    let [relay] = &all.problems[..] else { panic!("{:?}", all.problems) };
+    assert!(relay.message.ends_with(&format!("It carries {}.", meeting(2))), "{relay:?}");
+    assert!(relay.advice.starts_with("Find the hop"), "{relay:?}");
+
+    let other = explained(true, [Ok(survey(20, 2, 100)), Ok(survey(20, 1, 0))], Some(meeting(1)));
+    assert!(other.problems.is_empty(), "{:?}", other.problems);
+}
+
+#[test]
+fn a_link_in_the_history_is_named_unless_it_is_still_bad() {
+    let (from, to) = (NodeId::new(1), NodeId::new(2));
+    let period = QualityPeriod {
+        from: Timestamp::from_millis(60_000),
+        to: Timestamp::from_millis(180_000),
+        node: from,
+        worker: 1,
+        transport: MediaTransport::Udp,
+        uplink: Traffic::default(),
+        downlink: Traffic::default(),
+        round_trip_ms: None,
+        available_kbps: None,
+        load_percent: 20,
+        problems: [].into(),
+        relayed_audio: Traffic::default(),
+        bad_links: vec![BadLink { from, to, loss_permille: None, full_at_kbps: Some(4_000) }],
+    };
+    let problems = |loss| {
+        let unreported = vec![(ParticipantId::from_uuid(Uuid::from_u128(1)), vec![period.clone()])];
+        let surveys = [Ok(Survey { unreported, ..survey(20, 2, loss) }), Ok(survey(20, 1, 0))];
+        explained(true, surveys, Some(meeting(2))).problems
+    };
+    let [past] = &problems(0)[..] else { panic!("one problem") };
+    let fault = "The link from node 1 to node 2 was full at 4000 kbit/s from 00:01 to 00:03 UTC";
+    assert!(past.message.starts_with(fault), "{past:?}");
+    assert_eq!(problems(100).iter().map(|one| one.kind).collect::<Vec<_>>(), [TroubleKind::BadRelay]);
 }

@@ -8,6 +8,7 @@ use plenary_media::relay::Cascade;
 
 use super::Surveys;
 use super::view::{Relay, ServingNode, ServingWorker};
+use crate::features::quality::links::LinkQuality;
 
 /// The nodes that get media of a meeting, or are reserved for it while it is empty.
 pub(super) fn serving_nodes(state: &State, id: MeetingId) -> BTreeSet<NodeId> {
@@ -94,8 +95,8 @@ fn workers(state: &State, id: MeetingId, node: NodeId, surveys: &Surveys) -> Vec
     workers.into_iter().map(complete).collect()
 }
 
-/// The relays of the cascades of all rooms of a meeting.
-pub(super) fn relays(state: &State, meeting: &Meeting, surveys: &Surveys) -> Vec<Relay> {
+/// The sending and receiving nodes in the cascades of all rooms of a meeting, with their numbers of publishers.
+pub(in crate::features::quality) fn routes(state: &State, meeting: &Meeting) -> BTreeMap<(NodeId, NodeId), u32> {
     let mut rooms: BTreeMap<RoomId, Vec<&Session>> = BTreeMap::new();
     for one in state.connected(meeting.id) {
         rooms.entry(one.room.unwrap_or(meeting.room)).or_default().extend(&one.session);
@@ -112,14 +113,26 @@ pub(super) fn relays(state: &State, meeting: &Meeting, surveys: &Surveys) -> Vec
             }
         }
     }
+    publishers
+}
+
+/// The routes of a meeting, with their measurements.
+pub(super) fn relays(state: &State, meeting: &Meeting, surveys: &Surveys) -> Vec<Relay> {
     let relay = |((from, to), publishers): ((NodeId, NodeId), u32)| {
         let survey = surveys.get(&from).and_then(|survey| survey.as_ref().ok());
         let link = survey.and_then(|survey| survey.links.iter().find(|link| link.peer == to));
-        let (round_trip_ms, loss_percent) =
-            link.map(|link| (link.round_trip_ms, link.loss_percent)).unwrap_or_default();
-        Relay { from, to, publishers, up: link.map(|_| round_trip_ms.is_some()), round_trip_ms, loss_percent }
+        Relay {
+            from,
+            to,
+            publishers,
+            condition: link.map(LinkQuality::condition).unwrap_or_default(),
+            at_limit: link.is_some_and(|link| link.is_at_limit),
+            up: link.map(|link| link.round_trip_ms.is_some()),
+            round_trip_ms: link.and_then(|link| link.round_trip_ms),
+            loss_percent: link.and_then(|link| link.loss_percent),
+        }
     };
-    publishers.into_iter().map(relay).collect()
+    routes(state, meeting).into_iter().map(relay).collect()
 }
 
 /// A number with its noun.

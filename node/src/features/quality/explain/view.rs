@@ -1,6 +1,7 @@
 //! The response of the admin socket to `plenary explain`. `--json` prints it.
 
 use plenary_api::features::quality::QualitySummary;
+use plenary_api::ports::relays::RelayCondition;
 use plenary_directory::model::{MeetingId, NodeId, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -34,7 +35,10 @@ pub(crate) enum TroubleKind {
     NoQuorum,
     NoResponse,
     OverloadedWorker,
+    /// A link is down, lossy or full.
     BadRelay,
+    /// A link was lossy or full earlier in the meeting.
+    PastBadRelay,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -52,6 +56,9 @@ pub(crate) struct MeetingSummary {
     pub(crate) poor: u32,
     /// The participants whose node did not respond.
     pub(crate) unknown: u32,
+    /// The sending and receiving nodes of the meeting's links that are down, lossy or full now.
+    #[serde(default)]
+    pub(crate) bad_relays: Vec<(NodeId, NodeId)>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -99,6 +106,11 @@ pub(crate) struct Relay {
     pub(crate) to: NodeId,
     /// The number of publishers whose media takes this way if somebody subscribes to it.
     pub(crate) publishers: u32,
+    #[serde(default)]
+    pub(crate) condition: RelayCondition,
+    /// Whether video is reduced because of `media_link.zone_limits_mbps`.
+    #[serde(default)]
+    pub(crate) at_limit: bool,
     /// `None` if the sending node did not respond, or has not measured the link yet.
     pub(crate) up: Option<bool>,
     pub(crate) round_trip_ms: Option<f64>,

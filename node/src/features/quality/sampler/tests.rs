@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use plenary_directory::model::QualityProblem;
 use plenary_media::stats::{DirectionStats, PathStats};
 use uuid::Uuid;
 
@@ -12,6 +13,7 @@ struct Bench {
     sampler: Sampler,
     seconds: i64,
     load_percent: u8,
+    bad_links: Vec<BadLink>,
     sessions: Vec<QualityStats>,
 }
 
@@ -26,12 +28,14 @@ impl Bench {
             path,
             uplink: DirectionStats::default(),
             downlink: DirectionStats::default(),
+            relayed_audio: DirectionStats::default(),
             lacks_bandwidth: false,
         };
         Self {
             sampler: Sampler::default(),
             seconds: 0,
             load_percent: 10,
+            bad_links: Vec::new(),
             sessions: (0..sessions).map(session).collect(),
         }
     }
@@ -43,7 +47,7 @@ impl Bench {
         let read = |stats: &mut QualityStats| {
             stats.uplink.packets += 500;
             stats.uplink.lost += loss * 5;
-            SessionReading { meeting, opened_at, stats: *stats }
+            SessionReading { meeting, opened_at, bad_links: self.bad_links.clone(), stats: *stats }
         };
         let sessions = self.sessions.iter_mut().map(read).collect();
         let reading = Reading { worker: 0, load_percent: self.load_percent, sessions };
@@ -167,4 +171,28 @@ fn the_sample_after_a_stall_is_overloaded() {
     bench.sampler.handle_stall(1);
     bench.sample(0);
     assert!(bench.problems().is_empty(), "another worker has stalled");
+}
+
+#[test]
+fn speech_that_a_relay_loses_is_a_problem_of_the_listener() {
+    let mut bench = Bench::new(1);
+    let has_problem = [7, 8, 5, 2].map(|lost| {
+        bench.sessions[0].relayed_audio.packets += 250;
+        bench.sessions[0].relayed_audio.lost += lost;
+        bench.sample(0);
+        bench.problems() == [QualityProblem::RelayLoss]
+    });
+    assert_eq!(has_problem, [false, true, true, false]);
+}
+
+#[test]
+fn a_bad_link_is_reported_immediately_in_smaller_batches_and_is_nobodys_problem() {
+    let mut bench = Bench::new(QUALITY_BATCH_MAX as u128);
+    assert_eq!(bench.report_times([0; 2]), [5]);
+    let link = BadLink { from: NodeId::new(1), to: NodeId::new(2), loss_permille: Some(100), full_at_kbps: None };
+    bench.bad_links = vec![link];
+    bench.sample(0);
+    let batch = bench.sampler.take_batch();
+    assert_eq!(batch.len(), QUALITY_BATCH_MAX / 3, "each report has a period without the link, and one with it");
+    assert_eq!((&batch[0].periods[1].bad_links[..], bench.problems()), (&[link][..], Vec::new()));
 }

@@ -58,7 +58,7 @@ fn shorten(periods: &mut Vec<QualityPeriod>) {
     let is_near = |place: &usize| periods[*place].from.millis_since(periods[place - 1].to) <= ABSENCE_MS;
     let cost = |place: &usize| {
         let (one, next) = (&periods[place - 1], &periods[*place]);
-        let hides_start = !next.problems.is_subset(&one.problems);
+        let hides_start = !one.has_faults_of(next);
         (hides_start, !one.is_followed_by(next), next.to.millis_since(one.from))
     };
     match (1..periods.len()).filter(is_near).min_by_key(cost).filter(|_| !has_earlier) {

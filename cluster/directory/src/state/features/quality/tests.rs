@@ -3,7 +3,7 @@
 use super::moves::MOVES_MAX;
 use super::periods::{COMPACT_PERIODS_MAX, PERIODS_MAX, RECENT_PERIODS};
 use super::{DETAILED_SESSIONS_MAX, QUALITY_BATCH_MAX, QualityReport, append_period};
-use crate::model::{LayerSeconds, MediaTransport, MoveCause, QualityPeriod, QualityProblem, Traffic};
+use crate::model::{BadLink, LayerSeconds, MediaTransport, MoveCause, QualityPeriod, QualityProblem, Traffic};
 use crate::record::{VALUE_MAX, measure};
 use crate::state::archives::tests::Objects;
 use crate::state::tests::*;
@@ -26,6 +26,8 @@ fn period(from: u32, to: u32, problems: &[QualityProblem]) -> QualityPeriod {
         available_kbps: None,
         load_percent: 10,
         problems: problems.iter().copied().collect(),
+        relayed_audio: Traffic::default(),
+        bad_links: Vec::new(),
     }
 }
 
@@ -138,12 +140,33 @@ fn the_largest_batch_fits_into_a_log_entry() {
         node: NodeId::new(u64::MAX),
         uplink: traffic,
         downlink: traffic,
+        relayed_audio: traffic,
         round_trip_ms: Some(most),
         available_kbps: Some(most),
         ..period(0, 1, &QualityProblem::ALL)
     };
-    let report = QualityReport { meeting: meeting(1), participant: person(1), periods: vec![largest], was_shed: true };
-    assert!(measure(&vec![report; QUALITY_BATCH_MAX]).0 < VALUE_MAX - 1024);
+    let link = BadLink { from: largest.node, to: largest.node, loss_permille: Some(most), full_at_kbps: Some(most) };
+    let with_links = QualityPeriod { bad_links: vec![link; QualityPeriod::BAD_LINKS_MAX], ..largest.clone() };
+    for (one, count) in [(largest, QUALITY_BATCH_MAX), (with_links, QUALITY_BATCH_MAX / 2)] {
+        let report = QualityReport { meeting: meeting(1), participant: person(1), periods: vec![one], was_shed: true };
+        assert!(measure(&vec![report; count]).0 < VALUE_MAX - 1024);
+    }
+}
+
+#[test]
+fn a_bad_link_has_periods_of_its_own_and_merged_periods_keep_few_links() {
+    let lossy = |from, to, peer, loss| {
+        let link =
+            BadLink { from: NodeId::new(1), to: NodeId::new(peer), loss_permille: Some(loss), full_at_kbps: None };
+        QualityPeriod { bad_links: vec![link], ..period(from, to, &[]) }
+    };
+    let mut first = lossy(0, 30, 2, 100);
+    assert!(first.is_continued_by(&lossy(30, 40, 2, 20)));
+    assert!(!first.is_continued_by(&lossy(30, 40, 3, 100)) && !first.is_continued_by(&period(30, 40, &[])));
+    first.absorb(&lossy(30, 40, 2, 20));
+    assert_eq!(first, lossy(0, 40, 2, 80));
+    (3..20).for_each(|peer| first.absorb(&lossy(40, 50, peer, 20)));
+    assert_eq!(first.bad_links.len(), QualityPeriod::BAD_LINKS_MAX);
 }
 
 #[test]
