@@ -56,6 +56,30 @@ groups:
           summary: "{{ $labels.instance }} has no {{ $labels.link }} link to node {{ $labels.peer }}, although both run."
           runbook: docs/operators/alerts.md#plenarylinkblocked
 
+      - alert: PlenaryLinkLossy
+        # The sending node decides what is lossy or full, so that `plenary doctor` and `plenary explain` agree.
+        expr: |
+          (
+            rate(plenary_media_link_lost_packets_total[3m]) / rate(plenary_media_link_sent_packets_total[3m])
+            and avg_over_time(plenary_media_link_lossy[3m]) > 0.5
+          )
+          * on (job, instance) group_left (node_id) max by (job, instance, node_id) (plenary_node_info)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The link from node {{ $labels.node_id }} ({{ $labels.instance }}) to node {{ $labels.peer }} loses {{ $value | humanizePercentage }} of its packets."
+          runbook: docs/operators/alerts.md#plenarylinklossy
+
+      - alert: PlenaryLinkFull
+        expr: |
+          (8 * rate(plenary_media_link_sent_bytes_total[3m]) and avg_over_time(plenary_media_link_full[3m]) > 0.5)
+          * on (job, instance) group_left (node_id) max by (job, instance, node_id) (plenary_node_info)
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "The link from node {{ $labels.node_id }} ({{ $labels.instance }}) to node {{ $labels.peer }} is full at {{ $value | humanize }}bit/s. Video is reduced or paused."
+          runbook: docs/operators/alerts.md#plenarylinkfull
+
       - alert: PlenaryFrequentElections
         expr: max by (job) (changes(plenary_raft_term[15m])) > 5
         labels: { severity: warning }

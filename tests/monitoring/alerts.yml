@@ -69,6 +69,53 @@ tests:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryLinkBlocked"}', value: 1 }] }
 
+  - name: PlenaryLinkLossy
+    interval: 1m
+    input_series:
+      - *up
+      - &sender { series: 'plenary_node_info{job="plenary",instance="a",node_id="1",zone="x"}', values: 1x30 }
+      - { series: 'plenary_media_link_lossy{job="plenary",instance="a",peer="2"}', values: 0x12 1 0x5 1x10 }
+      - { series: 'plenary_media_link_sent_packets_total{job="plenary",instance="a",peer="2"}', values: 0+6000x30 }
+      - { series: 'plenary_media_link_lost_packets_total{job="plenary",instance="a",peer="2"}', values: 0x19 600+600x10 }
+      # An almost idle link.
+      - { series: 'plenary_media_link_lossy{job="plenary",instance="a",peer="3"}', values: 0x30 }
+      - { series: 'plenary_media_link_sent_packets_total{job="plenary",instance="a",peer="3"}', values: 0+60x30 }
+      - { series: 'plenary_media_link_lost_packets_total{job="plenary",instance="a",peer="3"}', values: 0+9x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryLinkLossy"}', value: 1 }] }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: PlenaryLinkLossy
+        exp_alerts:
+          - exp_labels: { job: plenary, instance: a, node_id: "1", peer: "2", severity: warning }
+            exp_annotations:
+              summary: The link from node 1 (a) to node 2 loses 10% of its packets.
+              runbook: docs/operators/alerts.md#plenarylinklossy
+
+  - name: PlenaryLinkFull
+    interval: 1m
+    input_series:
+      - *up
+      - *sender
+      - { series: 'plenary_media_link_full{job="plenary",instance="a",peer="2"}', values: 0x12 1 0x5 1x10 }
+      - { series: 'plenary_media_link_sent_bytes_total{job="plenary",instance="a",peer="2"}', values: 0+30000000x30 }
+      # A link at the operator's limit.
+      - { series: 'plenary_media_link_full{job="plenary",instance="a",peer="3"}', values: 0x30 }
+      - { series: 'plenary_media_link_paused_tracks{job="plenary",instance="a",peer="3"}', values: 9x30 }
+      - { series: 'plenary_media_link_sent_bytes_total{job="plenary",instance="a",peer="3"}', values: 0+30000000x30 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="PlenaryLinkFull"}', value: 1 }] }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: PlenaryLinkFull
+        exp_alerts:
+          - exp_labels: { job: plenary, instance: a, node_id: "1", peer: "2", severity: warning }
+            exp_annotations:
+              summary: The link from node 1 (a) to node 2 is full at 4Mbit/s. Video is reduced or paused.
+              runbook: docs/operators/alerts.md#plenarylinkfull
+
   - name: PlenaryFrequentElections
     interval: 1m
     input_series:
