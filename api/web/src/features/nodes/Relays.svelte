@@ -14,18 +14,10 @@
 
   const { noValue } = portalText.portal;
   const columns = [words.relay, words.status, words.publishers, words.roundTrip, words.loss];
-  /** The loss from which `plenary explain` reports a relay. */
-  const LOSSY_PERCENT = 2;
   /** In the order of the list. */
-  const COLOURS = { down: 'danger', lossy: 'warn', unknown: '', up: 'good' };
+  const COLOURS = { down: 'danger', lossy: 'warn', full: 'warn', unknown: '', up: 'good' };
 
-  function conditionOf({ up, loss_percent: loss }: Relay): keyof typeof COLOURS {
-    if (up === null) return 'unknown';
-    if (!up) return 'down';
-    return (loss ?? 0) >= LOSSY_PERCENT ? 'lossy' : 'up';
-  }
-
-  const rank = (relay: Relay): number => Object.keys(COLOURS).indexOf(conditionOf(relay));
+  const rank = (relay: Relay): number => Object.keys(COLOURS).indexOf(relay.condition);
   const read = async (): Promise<Relay[]> => (await nodes.relays()).sort((one, other) => rank(one) - rank(other));
 </script>
 
@@ -40,9 +32,8 @@
           {#snippet children(rows)}
             <Table label={words.relays} {columns} {rows}>
               {#snippet row(relay)}
-                {@const condition = conditionOf(relay)}
                 <td>{words.fromTo(relay.from_node_id, relay.to_node_id)}</td>
-                <td><span class="badge {COLOURS[condition]}">{words.conditions[condition]}</span></td>
+                <td><span class="badge {COLOURS[relay.condition]}">{words.conditions[relay.condition]}</span></td>
                 <td>{words.number(relay.publishers)}</td>
                 <td>{relay.round_trip_ms === null ? noValue : words.milliseconds(relay.round_trip_ms)}</td>
                 <td>{relay.loss_percent === null ? noValue : words.percent(relay.loss_percent)}</td>

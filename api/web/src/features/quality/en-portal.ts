@@ -30,7 +30,7 @@ export const qualityText = translated('quality', {
     network: 'Sound and video were delayed, because their network was slow.',
     sender: "Their connection was fine, but someone else's sound or video broke up.",
     node: 'Sound or video broke up, because the server was overloaded.',
-    relay: 'Video froze for them, because of a problem between the servers.',
+    relay: 'Sound or video broke up for them, because of a problem between the servers.',
   },
   remedies: {
     uplink: 'They should move closer to their Wi-Fi or use a cable, close other programs, or turn off their camera.',

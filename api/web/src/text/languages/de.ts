@@ -1884,7 +1884,13 @@ export const portal: PortalTexts = {
     oneNode: 'Ein Cluster mit nur einem Knoten braucht keine.',
     relay: 'Relay',
     fromTo: (from, to) => `Knoten ${String(from)} zu Knoten ${String(to)}`,
-    conditions: { up: 'Verbunden', lossy: 'Verliert Pakete', down: 'Getrennt', unknown: 'Nicht gemeldet' },
+    conditions: {
+      up: 'Verbunden',
+      lossy: 'Verliert Pakete',
+      full: 'Zu wenig Bandbreite',
+      down: 'Getrennt',
+      unknown: 'Nicht gemeldet',
+    },
     publishers: 'Sendende Personen',
     roundTrip: 'Round-Trip-Zeit',
     loss: 'Paketverlust',
@@ -2267,7 +2273,7 @@ export const portal: PortalTexts = {
       network: 'Ton und Video waren verzögert, weil das Netzwerk der Person langsam war.',
       sender: 'Die Verbindung der Person war gut, aber Ton oder Video eines anderen Teilnehmers stockte.',
       node: 'Ton oder Video stockte, weil der Server überlastet war.',
-      relay: 'Das Video fror bei der Person ein. Ursache war ein Problem zwischen den Servern.',
+      relay: 'Ton oder Video stockten bei der Person. Ursache war ein Problem zwischen den Servern.',
     },
     remedies: {
       uplink:

@@ -1878,7 +1878,13 @@ export const portal: PortalTexts = {
     oneNode: 'Un clúster de un solo nodo no los necesita.',
     relay: 'Retransmisor',
     fromTo: (from, to) => `Del nodo ${String(from)} al nodo ${String(to)}`,
-    conditions: { up: 'Conectado', lossy: 'Pierde paquetes', down: 'Desconectado', unknown: 'Sin datos' },
+    conditions: {
+      up: 'Conectado',
+      lossy: 'Pierde paquetes',
+      full: 'Ancho de banda insuficiente',
+      down: 'Desconectado',
+      unknown: 'Sin datos',
+    },
     publishers: 'Personas que envían',
     roundTrip: 'Tiempo de ida y vuelta',
     loss: 'Pérdida de paquetes',
@@ -2264,7 +2270,7 @@ export const portal: PortalTexts = {
       network: 'El audio y el video llegaron con retraso porque la red de esta persona era lenta.',
       sender: 'Su conexión era buena, pero el audio o el video de otra persona se entrecortó.',
       node: 'El audio o el video se entrecortó porque el servidor estaba sobrecargado.',
-      relay: 'A esta persona se le congeló el video por un problema entre los servidores.',
+      relay: 'A esta persona se le cortó el sonido o el video por un problema entre los servidores.',
     },
     remedies: {
       uplink: 'Debería acercarse al router wifi o usar un cable, cerrar otros programas o desactivar la cámara.',

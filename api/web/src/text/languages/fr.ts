@@ -1901,7 +1901,13 @@ export const portal: PortalTexts = {
     oneNode: 'Un cluster à un seul nœud n’en a pas besoin.',
     relay: 'Relais',
     fromTo: (from, to) => `Du nœud ${String(from)} au nœud ${String(to)}`,
-    conditions: { up: 'Connecté', lossy: 'Perte de paquets', down: 'Déconnecté', unknown: 'Non communiqué' },
+    conditions: {
+      up: 'Connecté',
+      lossy: 'Perte de paquets',
+      full: 'Débit insuffisant',
+      down: 'Déconnecté',
+      unknown: 'Non communiqué',
+    },
     publishers: 'Émetteurs',
     roundTrip: 'Délai aller-retour',
     loss: 'Perte de paquets',
@@ -2287,7 +2293,7 @@ export const portal: PortalTexts = {
       network: 'Le son et la vidéo étaient en retard, car son réseau était lent.',
       sender: 'Sa connexion était bonne, mais le son ou la vidéo de quelqu’un d’autre étaient hachés.',
       node: 'Le son ou la vidéo étaient hachés, car le serveur était surchargé.',
-      relay: 'La vidéo s’est figée pour cette personne, à cause d’un problème entre les serveurs.',
+      relay: 'Le son ou la vidéo a été saccadé pour cette personne, à cause d’un problème entre les serveurs.',
     },
     remedies: {
       uplink:

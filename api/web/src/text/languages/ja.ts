@@ -1777,7 +1777,7 @@ export const portal: PortalTexts = {
     oneNode: 'ノードが1台のクラスターでは不要です。',
     relay: 'リレー',
     fromTo: (from, to) => `ノード${String(from)}からノード${String(to)}`,
-    conditions: { up: '接続済み', lossy: 'パケットロスあり', down: '切断', unknown: '報告なし' },
+    conditions: { up: '接続済み', lossy: 'パケットロスあり', full: '帯域不足', down: '切断', unknown: '報告なし' },
     publishers: '送信中の人数',
     roundTrip: '往復時間',
     loss: 'パケットロス',
@@ -2150,7 +2150,7 @@ export const portal: PortalTexts = {
       network: 'この人のネットワークが遅かったため、音声と映像が遅れました。',
       sender: 'この人の接続は良好でしたが、他の人の音声や映像が途切れました。',
       node: 'サーバーの過負荷により、音声や映像が途切れました。',
-      relay: 'サーバー間の問題により、この人の画面で映像が止まりました。',
+      relay: 'サーバー間の問題により、この人に届く音声や映像が途切れました。',
     },
     remedies: {
       uplink:

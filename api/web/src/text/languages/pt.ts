@@ -1866,7 +1866,13 @@ export const portal: PortalTexts = {
     oneNode: 'Um cluster com um só nó não precisa deles.',
     relay: 'Retransmissor',
     fromTo: (from, to) => `Do nó ${String(from)} ao nó ${String(to)}`,
-    conditions: { up: 'Conectado', lossy: 'Perdendo pacotes', down: 'Desconectado', unknown: 'Sem informação' },
+    conditions: {
+      up: 'Conectado',
+      lossy: 'Perdendo pacotes',
+      full: 'Banda insuficiente',
+      down: 'Desconectado',
+      unknown: 'Sem informação',
+    },
     publishers: 'Pessoas enviando',
     roundTrip: 'Tempo de ida e volta',
     loss: 'Perda de pacotes',
@@ -2250,7 +2256,7 @@ export const portal: PortalTexts = {
       network: 'O áudio e o vídeo atrasaram porque a rede desta pessoa estava lenta.',
       sender: 'A conexão desta pessoa estava boa, mas o áudio ou o vídeo de outra falhou.',
       node: 'O áudio ou o vídeo falhou porque o servidor estava sobrecarregado.',
-      relay: 'O vídeo travou para esta pessoa por causa de um problema entre os servidores.',
+      relay: 'O som ou o vídeo falhou para esta pessoa por causa de um problema entre os servidores.',
     },
     remedies: {
       uplink: 'A pessoa deve se aproximar do Wi-Fi ou usar um cabo, fechar outros programas ou desativar a câmera.',

@@ -1718,7 +1718,7 @@ export const portal: PortalTexts = {
     oneNode: '单节点集群无需中继。',
     relay: '中继',
     fromTo: (from, to) => `节点 ${String(from)} 至节点 ${String(to)}`,
-    conditions: { up: '已连接', lossy: '存在丢包', down: '已断开', unknown: '未上报' },
+    conditions: { up: '已连接', lossy: '存在丢包', full: '带宽不足', down: '已断开', unknown: '未上报' },
     publishers: '发送人数',
     roundTrip: '往返延迟',
     loss: '丢包率',
@@ -2068,7 +2068,7 @@ export const portal: PortalTexts = {
       network: '由于此人的网络较慢，声音和视频出现延迟。',
       sender: '此人的连接正常，但其他人的声音或视频出现卡顿。',
       node: '由于服务器过载，声音或视频出现卡顿。',
-      relay: '由于服务器之间出现问题，此人看到的视频卡住了。',
+      relay: '由于服务器之间出现问题，此人收到的声音或视频出现卡顿。',
     },
     remedies: {
       uplink: '此人应靠近 Wi-Fi 路由器或使用网线、关闭其他程序，或关闭摄像头。',
