@@ -146,7 +146,7 @@ impl Receiver {
     pub(crate) fn measure(&mut self, now: Instant) {
         self.longest_gap = Duration::ZERO;
         self.gap_since = self.gap_since.map(|_| now);
-        (self.stats.freezes, self.stats.frozen) = (0, Duration::ZERO);
+        (self.stats.freezes, self.stats.frozen, self.stats.paused) = (0, Duration::ZERO, Duration::ZERO);
         self.stats.delays = Histogram::default();
     }
 
@@ -174,7 +174,7 @@ impl Receiver {
                     self.stats.late_packets += 1;
                 }
                 self.measure_delay(now, &marker);
-                self.assemble(now, arrival.rtp_time, &marker, dimensions);
+                self.assemble(now, arrival, &marker, dimensions);
             }
             Err(Unreadable::Foreign) => self.stats.foreign_packets += 1,
             Err(Unreadable::Damaged) => self.stats.hash_mismatches += 1,
@@ -196,6 +196,7 @@ impl Receiver {
     pub(crate) fn report(&self, now: Instant) -> SlotReport {
         let current = self.gap_since.map(|since| now.saturating_duration_since(since));
         let current_freeze = self.current_freeze(current);
+        let current_pause = current.filter(|_| self.kind == SlotKind::Video && !self.shows());
         SlotReport {
             mid: self.mid.clone(),
             kind: self.kind,
@@ -207,6 +208,7 @@ impl Receiver {
                 current_gap: current,
                 freezes: self.stats.freezes + u64::from(current_freeze.is_some()),
                 frozen: self.stats.frozen + current_freeze.unwrap_or_default(),
+                paused: self.stats.paused + current_pause.unwrap_or_default(),
                 ..self.stats.clone()
             },
         }
@@ -214,8 +216,11 @@ impl Receiver {
 
     /// How long the slot's video has been without a new frame, if that counts as a freeze.
     fn current_freeze(&self, current: Option<Duration>) -> Option<Duration> {
-        let shows = self.announcements.back().is_some_and(|last| last.participant.is_some());
-        current.filter(|gap| shows && self.kind == SlotKind::Video && self.freezes.is_freeze(*gap))
+        current.filter(|gap| self.shows() && self.kind == SlotKind::Video && self.freezes.is_freeze(*gap))
+    }
+
+    fn shows(&self) -> bool {
+        self.announcements.back().is_some_and(|last| last.participant.is_some())
     }
 
     fn order(&mut self, sequence: u64) -> ArrivalOrder {
@@ -293,11 +298,11 @@ impl Receiver {
         self.stats.delays.record(self.epoch.unix(now).saturating_sub(marker.captured));
     }
 
-    fn assemble(&mut self, now: Instant, rtp_time: u32, marker: &Marker, dimensions: Option<(u16, u16)>) {
+    fn assemble(&mut self, now: Instant, arrival: Arrival<'_>, marker: &Marker, dimensions: Option<(u16, u16)>) {
         if dimensions.is_some() {
             self.stats.dimensions = dimensions;
         }
-        let Completed { frame, usable } = self.frames.insert(marker);
+        let Completed { frame, usable, usable_bytes } = self.frames.insert(marker, arrival.payload.len() as u64);
         if !frame {
             return;
         }
@@ -306,20 +311,23 @@ impl Receiver {
         *self.stats.frames_by_publisher.entry(marker.publisher).or_default() += 1;
         let begun = |segment: &&mut Segment| {
             (segment.publisher, segment.source) == (marker.publisher, marker.source)
-                && !is_before(rtp_time, segment.first_timestamp)
+                && !is_before(arrival.rtp_time, segment.first_timestamp)
         };
         if let Some(segment) = self.segments.iter_mut().rev().find(begun) {
             segment.frames += 1;
         }
         self.stats.usable_frames += usable;
+        self.stats.usable_bytes += usable_bytes;
         if usable > 0 {
             self.first_usable.get_or_insert(now);
             let since = self.gap_since.replace(now);
             let gap = since.map(|since| now.saturating_duration_since(since));
             self.longest_gap = self.longest_gap.max(gap.unwrap_or_default());
-            if let (Some(gap), SlotKind::Video, false) = (gap, self.kind, std::mem::take(&mut self.announced_idle))
-                && self.freezes.record_interval(gap)
-            {
+            let was_idle = std::mem::take(&mut self.announced_idle);
+            let Some(gap) = gap.filter(|_| self.kind == SlotKind::Video) else { return };
+            if was_idle {
+                self.stats.paused += gap;
+            } else if self.freezes.record_interval(gap) {
                 self.stats.freezes += 1;
                 self.stats.frozen += gap;
             }

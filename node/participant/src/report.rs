@@ -256,6 +256,8 @@ pub struct SlotStats {
     pub frames_by_publisher: BTreeMap<u64, u64>,
     /// Complete frames that a decoder could have used: keyframes, and frames whose reference frames were usable.
     pub usable_frames: u64,
+    /// The payload bytes of those frames.
+    pub usable_bytes: u64,
     /// Complete keyframes.
     pub keyframes: u64,
     /// Width and height of the latest keyframe.
@@ -283,6 +285,8 @@ pub struct SlotStats {
     pub freezes: u64,
     /// The total duration of the freezes.
     pub frozen: Duration,
+    /// The total time without video frames while the slot was announced as idle, which is no freeze.
+    pub paused: Duration,
     /// The delays from capture to arrival of all packets. They are only meaningful on one machine, or with synchronised
     /// clocks.
     pub delays: Histogram,

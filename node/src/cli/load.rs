@@ -1,5 +1,7 @@
 //! `plenary load`: a load test with simulated participants.
 
+mod samples;
+
 use std::fmt::Write;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -8,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, anyhow, ensure};
 use clap::Args;
 use plenary_participant::load::{Limit, Limits, Person, Plan, Spread, Summary};
-use plenary_participant::{Video, use_tls_settings};
+use plenary_participant::{Layers, TemporalLayers, Trace, Video, use_tls_settings};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -70,6 +72,10 @@ pub(super) struct Load {
     /// Bit rate of each video, in kbit/s.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u32).range(50..=20_000))]
     kbps: u32,
+    /// Send cameras of 720p in three simulcast layers with varying frame sizes, as browsers do. --kbps is the bit rate
+    /// of the largest layer.
+    #[arg(long, conflicts_with_all = ["decodable", "recording_consent"])]
+    simulcast: bool,
     /// Frame rate of each camera.
     #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=120))]
     fps: u32,
@@ -90,6 +96,9 @@ pub(super) struct Load {
     /// Print a line for every participant instead of only the worst five.
     #[arg(long)]
     each: bool,
+    /// For `scripts/bench links`: instead of judging the results, print them for each line of input.
+    #[arg(long, hide = true, conflicts_with = "json")]
+    samples: bool,
 }
 
 /// The limits that decide between PASS and FAIL.
@@ -160,6 +169,9 @@ impl Load {
         let file = self.json.as_ref().map(create).transpose()?;
         crate::prepare_process();
         crate::raise_open_file_limit(FILES_PER_PARTICIPANT * plan.people() as u64);
+        if self.samples {
+            return super::runtime()?.block_on(samples::serve(&plan)).map(|()| true);
+        }
         let print_progress = |line: String| {
             // Progress goes to standard error, because programs read standard output.
             let _ = std::io::Write::write_fmt(&mut std::io::stderr(), format_args!("plenary load: {line}\n"));
@@ -221,7 +233,7 @@ impl Load {
             spare: 0,
             joins_per_second: self.joins_per_second,
             hold: Duration::from_secs(self.seconds),
-            video: Some(Video { bitrate: self.kbps * 1000, frame_rate: self.fps, ..Video::default() }),
+            video: Some(self.video()),
             pictures: self.pictures,
             voices: self.voices,
             apart: false,
@@ -233,6 +245,22 @@ impl Load {
             warm: self.warm,
             deadline: Duration::from_secs(self.patience),
         })
+    }
+
+    fn video(&self) -> Video {
+        let plain = Video { bitrate: self.kbps * 1000, frame_rate: self.fps, ..Video::default() };
+        if !self.simulcast {
+            return plain;
+        }
+        Video {
+            width: 1280,
+            height: 720,
+            trace: Trace::LogNormal { seed: 1 },
+            layers: Layers::Three,
+            temporal_layers: TemporalLayers::Three,
+            heeds_limits: true,
+            ..plain
+        }
     }
 
     /// The results as tables, and PASS or FAIL.

@@ -26,6 +26,8 @@ pub(super) struct Completed {
     pub(super) frame: bool,
     /// The number of frames that have become usable.
     pub(super) usable: u64,
+    /// The payload bytes of those frames.
+    pub(super) usable_bytes: u64,
 }
 
 /// The identity of a frame.
@@ -53,6 +55,7 @@ struct Frame {
     count: u16,
     /// Bit n is set when packet n has arrived.
     received: u128,
+    bytes: u64,
 }
 
 impl Frame {
@@ -64,18 +67,19 @@ impl Frame {
 const _: () = assert!(MAX_PACKETS <= 128, "a frame's packets must fit the bits of `received`");
 
 impl Frames {
-    /// Adds a packet that has not been seen before.
-    pub(super) fn insert(&mut self, marker: &Marker) -> Completed {
+    /// Adds a packet that has not been seen before, with a payload of `bytes`.
+    pub(super) fn insert(&mut self, marker: &Marker, bytes: u64) -> Completed {
         let Marker { publisher, source, layer, frame, .. } = *marker;
         let name = FrameId { publisher, source, layer, frame };
         let Some(bit) = 1_u128.checked_shl(u32::from(marker.index)) else { return Completed::default() };
         let at = self.open.iter().rposition(|frame| frame.name == name).unwrap_or_else(|| self.begin(name, marker));
         let frame = &mut self.open[at];
         frame.received |= bit;
+        frame.bytes += bytes;
         if !frame.is_complete() {
             return Completed::default();
         }
-        Completed { frame: true, usable: self.advance() }
+        self.advance()
     }
 
     fn begin(&mut self, name: FrameId, marker: &Marker) -> usize {
@@ -83,20 +87,21 @@ impl Frames {
             self.open.pop_front();
         }
         let Marker { keyframe, back, count, .. } = *marker;
-        self.open.push_back(Frame { name, keyframe, back, count, received: 0 });
+        self.open.push_back(Frame { name, keyframe, back, count, received: 0, bytes: 0 });
         self.open.len() - 1
     }
 
     /// Consumes all frames that are usable now: those whose reference frame was used, or else a keyframe.
-    fn advance(&mut self) -> u64 {
-        let mut usable = 0;
+    fn advance(&mut self) -> Completed {
+        let mut completed = Completed { frame: true, ..Completed::default() };
         while let Some(at) = self.next_usable() {
             self.use_frame(at);
+            completed.usable += 1;
+            completed.usable_bytes += self.open[at].bytes;
             // Frames that started earlier are too late for a decoder.
             self.open.drain(..=at);
-            usable += 1;
         }
-        usable
+        completed
     }
 
     fn use_frame(&mut self, at: usize) {

@@ -39,6 +39,7 @@ impl SlotStats {
             *self.frames_by_publisher.entry(*publisher).or_default() += frames;
         }
         self.usable_frames += old.usable_frames;
+        self.usable_bytes += old.usable_bytes;
         self.keyframes += old.keyframes;
         self.dimensions = self.dimensions.or(old.dimensions);
         self.switches += old.switches;
@@ -50,6 +51,7 @@ impl SlotStats {
         self.hash_mismatches += old.hash_mismatches;
         self.freezes += old.freezes;
         self.frozen += old.frozen;
+        self.paused += old.paused;
         self.delays.merge(&old.delays);
         self.level = self.level.or(old.level);
         self.voice_packets += old.voice_packets;

@@ -50,7 +50,7 @@ fn without_loss_every_frame_is_usable() {
     }
     let stats = receiver.report(sent.last().unwrap().at + Duration::from_millis(12)).stats;
     assert_eq!((stats.frames, stats.usable_frames, stats.keyframes), (90, 90, 1));
-    assert_eq!(stats.packets, sent.len() as u64);
+    assert_eq!((stats.packets, stats.usable_bytes), (sent.len() as u64, stats.payload_bytes));
     assert_eq!((stats.missing_packets, stats.timestamp_faults, stats.hash_mismatches), (0, 0, 0));
     let delays = [0, 1000].map(|part| stats.delays.per_mille(part).as_millis());
     assert_eq!(delays, [12, 12]);
@@ -90,7 +90,7 @@ fn damaged_payloads_are_detected() {
     }
     let stats = receiver.report(epoch.instant).stats;
     assert_eq!((stats.hash_mismatches, stats.foreign_packets), (1, 1));
-    assert_eq!(stats.usable_frames, 0, "the keyframe was damaged");
+    assert_eq!((stats.usable_frames, stats.usable_bytes), (0, 0), "the keyframe was damaged");
 }
 
 #[test]
@@ -123,6 +123,33 @@ fn a_switch_starts_a_segment_that_matches_the_announcement() {
     assert_eq!(report.mislabelled(who), [report.segments[1]], "bob was not announced");
     announce(&mut receiver, "bob", 2, bob[0].rtp_time);
     assert_eq!(receiver.report(epoch.instant).mislabelled(who), []);
+}
+
+#[test]
+fn the_time_of_an_idle_slot_counts_as_paused_instead_of_frozen() {
+    let epoch = epoch();
+    let sent = film(epoch, 7, SourceName::Camera, 20, &mut 0);
+    let (before, after): (Vec<&Sent>, Vec<&Sent>) = sent.iter().partition(|packet| packet.at <= sent[20].at);
+    let mut receiver = receiver(SlotKind::Video, epoch);
+    let announcement = |generation, who: Option<&str>| SlotAnnouncement {
+        mid: "4".to_owned(),
+        generation,
+        participant: who.map(str::to_owned),
+        source: None,
+        rtp_timestamp: None,
+    };
+    for packet in before {
+        take(&mut receiver, packet, Duration::ZERO);
+    }
+    receiver.announce(announcement(1, None));
+    let pause = Duration::from_secs(2);
+    assert_eq!(receiver.report(sent[20].at + pause).stats.paused, pause);
+    receiver.announce(announcement(2, Some("ada")));
+    for packet in after {
+        take(&mut receiver, packet, pause);
+    }
+    let stats = receiver.report(sent.last().unwrap().at + pause).stats;
+    assert_eq!((stats.paused.as_secs(), stats.frozen), (2, Duration::ZERO));
 }
 
 #[test]
