@@ -14,7 +14,7 @@ from itertools import islice
 from pathlib import Path
 
 # The parts that don't open a page, send an email or export a whiteboard.
-WITHOUT_WEB_CLIENT = "count model-servers monitoring no-speech rustdoc scenarios scripts"
+WITHOUT_WEB_CLIENT = "count links model-servers monitoring no-speech rustdoc scenarios scripts"
 
 # Patterns of files, and the only parts that read them; after `not`, the only parts that don't. The first match counts,
 # and `*` also matches slashes.
@@ -27,7 +27,9 @@ READERS = [
     ("deploy/chart/* tests/containers/* tests/browser/screenshots/*", ""),
     ("api/*.test.ts api/web/src/testing/*", "web"),
     ("api/web/* api/client/*", f"not {WITHOUT_WEB_CLIENT}"),
-    ("tests/browser/lib/* tests/browser/measure/* tests/browser/run", "browser programs"),
+    ("tests/browser/measure/links.mjs", ""),
+    ("tests/browser/measure/links/*", "links"),
+    ("tests/browser/lib/* tests/browser/measure/* tests/browser/run", "browser programs links"),
     ("docs/developers/example/*", "browser"),
     # Each of these is an input of its own unit.
     ("tests/browser/*.mjs", ""),

@@ -59,6 +59,15 @@ export async function startSwitch(names) {
       await request({ move: name, to });
       assign(hosts[name], to);
     },
+    /** Connects this process to a host by a veth pair, so that their packets cost the switch no CPU time. */
+    bypass(name) {
+      const [here, host] = [hosts[names[0]], hosts[name]];
+      ip(`link add direct type veth peer name ${name} netns ${process.pid}`, host.there);
+      for (const [from, to, device] of [[here, host, name], [host, here, 'direct']]) {
+        ip(`link set ${device} addrgenmode none up`, from.there);
+        ip(`route add ${to.address} src ${from.address} dev ${device}`, from.there);
+      }
+    },
     stop: () => child.stdin.end(),
   };
 }

@@ -69,7 +69,7 @@ export async function startCall(testbed, { label, seed, settings }, cleanups) {
   return { ...pages, impair };
 }
 
-async function startSite({ address, there: [command, ...words] }, cleanups) {
+export async function startSite({ address, there: [command, ...words] }, cleanups) {
   const child = spawn(command, [...words, process.execPath, SITE, address, SITE_PORT], { stdio: ['ignore', 'pipe', 'inherit'] });
   cleanups.push(() => child.kill() && once(child, 'exit'));
   await once(child.stdout, 'data');

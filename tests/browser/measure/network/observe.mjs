@@ -27,7 +27,7 @@ const stats = async (page, ...types) => JSON.parse(await page.evaluate(readStats
 const recorded = async (page) => JSON.parse(await page.evaluate(() => JSON.stringify(window.recorded)));
 
 /** Turns a receiver's statistics into ticks, following the streams that play most. */
-class Sampler {
+export class Sampler {
   #page;
   #previous = {};
   #from = Date.now();
@@ -71,7 +71,7 @@ class Sampler {
 }
 
 /** Returns a function that gives the use of all cores since now in %, including stolen time. */
-function watchCpu() {
+export function watchCpu() {
   const times = () => readFileSync('/proc/stat', 'utf8').split(/\s+/u).slice(1, 9).map(Number);
   const before = times();
   return () => {
