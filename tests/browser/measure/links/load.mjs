@@ -19,7 +19,9 @@ export async function startLoad(binary, { origins, nodes }, { meetings, kbps }) 
     const people = JSON.parse(value).map(({ node, slots, ...person }) => ({
       ...person,
       zone: nodes.find(({ id }) => id === node)?.zone,
-      ...Object.fromEntries(slots.map((slot) => [slot.kind, slot])),
+      // A node asks for spare slots, but fills the first one.
+      audio: slots.find(({ kind }) => kind === 'audio'),
+      video: slots.find(({ kind }) => kind === 'video'),
     }));
     return { at: performance.now(), people };
   };
