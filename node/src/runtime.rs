@@ -226,7 +226,7 @@ mod tests {
         crate::install_crypto();
         let folder = tempfile::tempdir().expect("a temporary folder");
         let listen = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
-        let link = Link { listen, advertise: None };
+        let link = Link { listen, ..Link::default() };
         let config = Config {
             data_dir: folder.path().to_owned(),
             http: Http { listen, ..Http::default() },

@@ -141,6 +141,8 @@ pub enum Input<'a> {
     PeerUp(Peer),
     /// A peer has become unreachable.
     PeerDown(Peer),
+    /// The round-trip time of the link to a node, which times the requests for retransmissions.
+    RoundTrip(NodeId, std::time::Duration),
     /// Makes the forwarded video cost less because the worker falls behind, or lets it cost more again.
     ScaleVideo {
         /// The new cost in percent of the current one. 100 only ends a reduction that no longer affects anyone.

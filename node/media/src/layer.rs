@@ -76,6 +76,8 @@ pub struct LayerShape {
     pub temporal_savings: [u8; MAX_TEMPORAL - 1],
     /// Whether the layer is being sent. Enabling a dormant layer takes a while.
     pub active: bool,
+    /// Whether the layer does not arrive because a link between nodes has no room for it.
+    pub is_withheld: bool,
     /// The layer's codec, if it is an alternative to the layer before it.
     pub alternative: Option<Codec>,
 }

@@ -13,6 +13,7 @@
 mod cascade;
 mod frame;
 mod gaps;
+mod link;
 mod ring;
 mod route;
 mod uplinks;
@@ -21,6 +22,7 @@ pub mod wire;
 pub use cascade::{Cascade, FANOUT};
 pub use frame::{Frame, Reliability};
 pub use gaps::{Arrival, Gaps};
+pub use link::{Link, LinkCondition, LinkOutput, OVERHEAD};
 pub use ring::Ring;
 pub use route::{Peer, WorkerLocation, ingress_worker, upstream};
 pub use uplinks::{Plan, Uplinks};

@@ -6,7 +6,7 @@
 //! Only the packets of a large grid, a listener or a paced screen can wait longer, for the next audio packet or a timeout.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use plenary_model::{NodeId, RoomId, SessionId};
 use str0m::config::DtlsCert;
@@ -81,6 +81,7 @@ pub struct Sfu {
     handles: Handles,
     /// The nodes with a link to this one.
     links: BTreeSet<NodeId>,
+    round_trips: BTreeMap<NodeId, Duration>,
     pending_pulls: VecDeque<PendingPull>,
     shedding: Level,
     holds_grids: bool,
@@ -123,6 +124,7 @@ impl Sfu {
             stale: Vec::new(),
             handles: Handles::new(settings.worker),
             links: BTreeSet::new(),
+            round_trips: BTreeMap::new(),
             pending_pulls: VecDeque::new(),
             shedding: Level::NONE,
             holds_grids: false,
@@ -150,6 +152,7 @@ impl Sfu {
             Input::Relay { from, frame } => self.handle_frame(from, frame),
             Input::ScaleVideo { percent, is_urgent } => self.scale_video(percent, is_urgent),
             Input::HoldGrids(holds) => self.holds_grids = holds,
+            Input::RoundTrip(node, round_trip) => drop(self.round_trips.insert(node, round_trip)),
             Input::PeerUp(peer) => {
                 if let Peer::Node(node) = peer {
                     self.links.insert(node);
@@ -159,6 +162,7 @@ impl Sfu {
             Input::PeerDown(peer) => {
                 if let Peer::Node(node) = peer {
                     self.links.remove(&node);
+                    self.round_trips.remove(&node);
                 }
                 self.pending_pulls.retain(|pull| pull.from != peer);
                 self.for_each_shard(|shard, context| shard.handle_peer_down(context, peer));
@@ -363,6 +367,7 @@ impl Sfu {
                 _ => &[],
             },
             links: &self.links,
+            round_trips: &self.round_trips,
             sessions: &mut self.sessions,
             effects: &mut self.effects,
             handles: &mut self.handles,

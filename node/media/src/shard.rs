@@ -75,6 +75,7 @@ pub(crate) struct ShardContext<'a> {
     pub(crate) holds: &'static [Hold],
     /// The nodes with a link to this one.
     pub(crate) links: &'a BTreeSet<NodeId>,
+    pub(crate) round_trips: &'a BTreeMap<NodeId, Duration>,
     pub(crate) sessions: &'a mut Sessions,
     pub(crate) effects: &'a mut Effects,
     pub(crate) handles: &'a mut Handles,
@@ -246,6 +247,7 @@ impl Shard {
                     layer.lag = lag::LagMeter::default();
                 }
                 track.freezes = FreezeDetector::default();
+                track.audio_loss = quality::AudioLoss::default();
             }
             track.live = is_live;
             if !self.members.contains_key(&id.session) && replaced.is_none() {

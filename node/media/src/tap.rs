@@ -96,7 +96,14 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true, alternative: None }
+        LayerShape {
+            size: Size { width, height },
+            bitrate,
+            temporal_savings: [0, 0],
+            active: true,
+            is_withheld: false,
+            alternative: None,
+        }
     }
 
     const CAMERA: [LayerShape; 3] = [shape(320, 180, 150_000), shape(640, 360, 500_000), shape(1_280, 720, 1_700_000)];

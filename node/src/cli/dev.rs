@@ -83,7 +83,7 @@ impl Dev {
             data_dir,
             http: Http { listen: SocketAddr::new(self.bind, self.port), ..Http::default() },
             control: Control { listen: loopback, ..Control::default() },
-            media_link: Link { listen: loopback, advertise: None },
+            media_link: Link { listen: loopback, ..Link::default() },
             media: Media { listen: media, soft_limit: 0, hard_limit: 0, ..Media::default() },
             limits: Limits::NONE,
             // Allow local webhooks, since the application under development also runs on this machine.

@@ -44,6 +44,10 @@ impl Config {
                 return Err(invalid(key, "must be at least 1"));
             }
         }
+        if let Some((zone, _)) = self.media_link.zone_limits_mbps.iter().find(|(_, mbps)| **mbps == 0) {
+            let problem = format!("the limit for \"{zone}\" must be at least 1; for no limit, leave the zone out");
+            return Err(invalid("media_link.zone_limits_mbps", &problem));
+        }
         self.check_media()?;
         self.check_http()?;
         self.check_tls()?;

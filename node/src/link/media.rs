@@ -1,13 +1,15 @@
 //! The media endpoint: datagrams and an ordered, reliable stream between nodes.
 //!
 //! A node connects to the peers it needs ([`MediaLink::set_peers`] lists them) and accepts connections from other
-//! members. A link is closed when neither side needs it. There is one connection per pair of nodes; the module `peer`
-//! explains how.
+//! members. A link is closed when neither side needs it. There is one connection per pair of nodes (see `peer`), and
+//! more for the video of a busy link (see `flows`). What is sent when is decided by [`plenary_media::relay::Link`].
 //!
 //! **Invariant:** sending never waits. When too many datagrams are queued, some are dropped. A full queue of reliable
 //! frames closes the link, because after a skipped frame the two relays would disagree about their state.
 
 mod dial;
+mod driver;
+mod flows;
 mod peer;
 mod pump;
 mod sender;
@@ -30,7 +32,7 @@ use tokio::sync::{mpsc, watch};
 
 pub use self::stats::LinkStats;
 
-use self::dial::Dialler;
+use self::dial::{Arrival, Dialler};
 use self::peer::{LinkTask, Peer};
 use self::sender::LinkSender;
 use super::LinkError;
@@ -49,12 +51,14 @@ const CLOSE_GRACE: Duration = Duration::from_millis(500);
 
 /// Receives the data from the media links. Called from the endpoint's tasks, so it must not block.
 ///
-/// For each peer, calls of `up` and `down` alternate, and the other two methods are only called in between.
+/// For each peer, calls of `up` and `down` alternate, and the other methods are only called in between.
 pub trait MediaSink: Send + Sync + 'static {
     /// The link is up. The peer has no state from an earlier connection.
     fn up(&self, peer: NodeId);
     /// The link is down.
     fn down(&self, peer: NodeId, reason: DownReason);
+    /// The link's round-trip time has changed considerably. Until the first call, it is negligible.
+    fn round_trip(&self, peer: NodeId, round_trip: Duration);
     /// A batch of datagrams arrived. Datagrams may be lost or reordered.
     fn datagrams(&self, peer: NodeId, payloads: Vec<Bytes>);
     /// A reliable frame arrived, in order. Return false if there is no capacity now, and the call will be repeated.
@@ -198,6 +202,11 @@ impl MediaLink {
         }
     }
 
+    /// Limits what this node sends to another one, in bit/s. Speech is sent in any case.
+    pub fn set_cap(&self, node: NodeId, bits_per_second: Option<u64>) {
+        *self.shared.peer(node).cap.lock() = bits_per_second;
+    }
+
     /// Whether this node needs a link to another one.
     pub(crate) fn needs(&self, node: NodeId) -> bool {
         self.shared.peers.load().get(&node).is_some_and(|peer| peer.desired.borrow().is_some())
@@ -211,7 +220,7 @@ impl MediaLink {
     /// The connections of the links that are up.
     pub(super) fn connections(&self) -> Vec<Connection> {
         let peers = self.shared.peers.load();
-        peers.values().filter_map(|peer| Some(peer.sender.load_full()?.connection.clone())).collect()
+        peers.values().filter_map(|peer| peer.sender.load_full()).flat_map(|sender| sender.connections()).collect()
     }
 
     /// Closes the link to a removed node, even if the link is needed. That node's next handshake is refused.
@@ -324,8 +333,10 @@ impl Shared {
                 let Some(Accepted::Member(connection, from)) = accepted else { return };
                 match dial::accept(connection).await {
                     // Check again, since the node may have been removed while the streams were being opened.
-                    Ok(established) if acceptor.is_member(from.node) => shared.hand_over(from.node, established),
-                    Ok(established) => established.connection.close(REMOVED, b"this node was removed from the cluster"),
+                    Ok(arrival) if acceptor.is_member(from.node) => shared.hand_over(from.node, arrival),
+                    Ok(Arrival::Link(dial::Established { connection, .. }) | Arrival::Flow(connection)) => {
+                        connection.close(REMOVED, b"this node was removed from the cluster");
+                    }
                     Err(reason) => tracing::debug!(peer = %from.node, reason, "could not establish a media link"),
                 }
                 drop(permit);
@@ -333,12 +344,12 @@ impl Shared {
         }
     }
 
-    fn hand_over(self: &Arc<Self>, from: NodeId, established: dial::Established) {
+    fn hand_over(self: &Arc<Self>, from: NodeId, arrival: Arrival) {
         if from == self.dialler.identity.node() {
             return;
         }
         // When the queue is full, dropping the handle closes the connection, and the peer connects again.
-        if self.peer(from).incoming.try_send(established).is_err() {
+        if self.peer(from).incoming.try_send(arrival).is_err() {
             tracing::debug!(peer = %from, "dropped a media connection: too many connections from the peer are queued");
         }
     }
@@ -357,7 +368,9 @@ impl Shared {
         let peer = Arc::new(Peer {
             node,
             sender: None.into(),
-            counters: Arc::default(),
+            counters: stats::Counters::default(),
+            earlier: Mutex::default(),
+            cap: Mutex::default(),
             desired: watch::Sender::new(None),
             incoming,
         });

@@ -14,7 +14,7 @@ use quinn::{
 use quinn_proto::HashedConnectionIdGenerator;
 
 use super::LinkError;
-use super::congestion::LossTolerant;
+use super::congestion::FixedWindow;
 use super::identity::Identity;
 use super::tls::Alpn;
 
@@ -32,8 +32,8 @@ pub(crate) const DATAGRAM_SEND_BUFFER: usize = 1_250_000;
 const DATAGRAM_RECEIVE_BUFFER: usize = 2 << 20;
 
 /// How many media packets a node may receive before it sends an acknowledgement. It also sends one after 25 ms, and
-/// promptly after a loss. An acknowledgement costs as much as a media packet, and only the congestion controller needs
-/// it, since datagrams are not retransmitted.
+/// promptly after a loss. An acknowledgement costs as much as a media packet, and only measures the round trip and the
+/// loss, since datagrams are not retransmitted.
 const MEDIA_UNACKNOWLEDGED: u32 = 9;
 
 /// The flow control window for a forwarded client: the bytes that may be sent before the client reads them.
@@ -62,6 +62,17 @@ pub(crate) fn open(
     transport: &Arc<TransportConfig>,
 ) -> Result<(Endpoint, OwnedFd), LinkError> {
     let config = self::server(server, transport);
+    bind(identity, alpn, address, buffer_bytes, Some(config))
+}
+
+/// Like [`open`]. Without `server`, the endpoint accepts no connections.
+pub(crate) fn bind(
+    identity: &Identity,
+    alpn: Alpn,
+    address: SocketAddr,
+    buffer_bytes: usize,
+    server: Option<ServerConfig>,
+) -> Result<(Endpoint, OwnedFd), LinkError> {
     let attempt = || {
         let socket = socket2::Socket::new(
             socket2::Domain::for_address(address),
@@ -73,7 +84,7 @@ pub(crate) fn open(
         socket.set_send_buffer_size(buffer_bytes)?;
         socket.bind(&address.into())?;
         let copy = OwnedFd::from(socket.try_clone()?);
-        Endpoint::new(endpoint_config(identity, alpn), Some(config), socket.into(), Arc::new(quinn::TokioRuntime))
+        Endpoint::new(endpoint_config(identity, alpn), server, socket.into(), Arc::new(quinn::TokioRuntime))
             .map(|endpoint| (endpoint, copy))
     };
     attempt().map_err(|source| LinkError::Bind { endpoint: alpn.name(), address, source })
@@ -165,7 +176,7 @@ pub(crate) fn media_transport(max_streams: u16) -> Arc<TransportConfig> {
         .datagram_send_buffer_size(DATAGRAM_SEND_BUFFER)
         .datagram_receive_buffer_size(Some(DATAGRAM_RECEIVE_BUFFER))
         .ack_frequency_config(Some(acknowledgements))
-        .congestion_controller_factory(Arc::new(LossTolerant));
+        .congestion_controller_factory(Arc::new(FixedWindow));
     Arc::new(transport)
 }
 

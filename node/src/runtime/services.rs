@@ -53,6 +53,7 @@ use crate::memory::MemoryGuard;
 use crate::storage::{self, Backend, ObjectStorage, Replicator};
 use crate::workers::media_guard::MediaGuard;
 use crate::workers::reconciler::Reconciler;
+use crate::workers::reconciler::zone_limits::ZoneLimiter;
 use crate::workers::tap::Taps;
 use crate::{data_folder, service_manager, telemetry};
 
@@ -205,6 +206,9 @@ impl Parts {
         // Media stands still until the guard acts, so it must not wait behind clients.
         self.control_threads.run(|| tasks.spawn("media guard", |cancelled| guard.run(cancelled)));
         let (mailboxes, links) = (self.workers.mailboxes().to_vec(), Arc::clone(&self.media_link));
+        if let Some(limiter) = ZoneLimiter::new(self.id(), &self.config, self.directory(), Arc::clone(&links)) {
+            tasks.spawn("zone limits", |cancelled| limiter.run(cancelled));
+        }
         let reconciler = Reconciler::new(self.id(), self.directory(), mailboxes, media, links);
         tasks.spawn("reconciler", |cancelled| reconciler.run(cancelled));
     }

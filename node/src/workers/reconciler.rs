@@ -25,6 +25,7 @@ use crate::link::MediaLink;
 
 mod cascade;
 mod events;
+pub(crate) mod zone_limits;
 
 use cascade::{cascade, linked_nodes};
 use events::{affects_view, listens, makes_listener};

@@ -1,6 +1,7 @@
 //! Connects the workers to the media link: outgoing frames go to the link, and incoming frames to their worker.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use metrics::counter;
@@ -48,6 +49,10 @@ impl MediaSink for WorkerSink {
     fn down(&self, node: NodeId, reason: DownReason) {
         tracing::info!(%node, reason = reason.label(), "media link down");
         self.send_to_all(|| Message::PeerDown(Peer::Node(node)));
+    }
+
+    fn round_trip(&self, node: NodeId, round_trip: Duration) {
+        self.send_to_all(|| Message::RoundTrip(node, round_trip));
     }
 
     fn datagrams(&self, from: NodeId, payloads: Vec<Bytes>) {

@@ -1,6 +1,8 @@
 //! Selects which layer of each video track to send, and up to which temporal layer. This is a pure function of the
 //! displayed sizes, the sizes and bitrates of the layers, and the available bandwidth.
 
+pub(crate) mod shared;
+
 use plenary_codec::size::Size;
 use plenary_codec::temporal;
 
@@ -12,6 +14,9 @@ const RESERVED: f64 = 80_000.0;
 /// The factor by which the available bandwidth must exceed a larger layer's bitrate before switching up. Both values
 /// vary, and switching up and down again costs two keyframes.
 pub(crate) const HEADROOM: f64 = 1.15;
+/// The share of a budget that is used: the first value for a new layer, whose keyframe must also get through, the
+/// second for an established layer. The margin absorbs variations in video bitrate and available bandwidth.
+pub(crate) const USED_SHARE: (f64, f64) = (0.75, 0.9);
 /// The path counts as congested when the ratio of available bandwidth to sent bitrate is below this value: its queue
 /// would fill up before a smaller layer arrives. Above this value, the current layers are kept briefly, because their
 /// publishers are about to get a lower bitrate limit (unless other subscribers can receive more).
@@ -272,7 +277,14 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: true, alternative: None }
+        LayerShape {
+            size: Size { width, height },
+            bitrate,
+            temporal_savings: [0, 0],
+            active: true,
+            is_withheld: false,
+            alternative: None,
+        }
     }
 
     const fn path(available: f64) -> Option<PathCapacity> {

@@ -10,10 +10,10 @@ use super::Frame;
 
 /// How long the first NACK waits for reordered packets.
 const REORDER_DELAY: Duration = Duration::from_millis(10);
-/// The time between two NACKs for one packet: about the round trip between nodes.
-const RETRY: Duration = Duration::from_millis(40);
-/// The maximum number of NACKs per packet. After 10 + 3 · 40 ms, no jitter buffer is still waiting for the packet.
-const MAX_NACKS: u8 = 3;
+/// How much longer than a round trip a retransmission may take before the packet is requested again.
+const RETRY_MARGIN: Duration = Duration::from_millis(30);
+/// The maximum number of NACKs per packet.
+const MAX_NACKS: u8 = 6;
 /// A missing packet that arrives later than this is dropped like a duplicate.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 /// The largest sequence number gap that counts as packet loss. A larger gap means that the sender restarted.
@@ -27,6 +27,8 @@ struct Missing {
     since: Instant,
     nack_at: Instant,
     nacks: u8,
+    /// False for a packet before the first one, which may never have been sent to this node.
+    is_requested: bool,
 }
 
 /// How an arriving packet is classified.
@@ -45,6 +47,8 @@ pub enum Arrival {
 pub struct Gaps {
     highest: Option<u64>,
     missing: BTreeMap<u64, Missing>,
+    /// The first packet of the latest keyframe.
+    keyframe: u64,
 }
 
 impl Gaps {
@@ -52,8 +56,7 @@ impl Gaps {
     pub fn handle_packet(&mut self, now: Instant, sequence: u64) -> Arrival {
         let Some(highest) = self.highest else {
             self.highest = Some(sequence);
-            // These packets may never have been sent to this node, so they are not requested.
-            let earlier = Missing { since: now, nack_at: now, nacks: MAX_NACKS };
+            let earlier = Missing { since: now, nack_at: now, nacks: 0, is_requested: false };
             self.missing.extend((sequence.saturating_sub(OVERTAKEN)..sequence).map(|sequence| (sequence, earlier)));
             return Arrival::New;
         };
@@ -73,31 +76,52 @@ impl Gaps {
             self.missing.clear();
             return;
         }
-        let missing = Missing { since: now, nack_at: now + REORDER_DELAY, nacks: 0 };
+        let missing = Missing { since: now, nack_at: now + REORDER_DELAY, nacks: 0, is_requested: true };
         self.missing.extend((from..to).map(|sequence| (sequence, missing)));
         while self.missing.len() as u64 > MAX_MISSING {
             self.missing.pop_first();
         }
     }
 
+    /// Records that a packet starts a keyframe.
+    pub fn handle_keyframe(&mut self, sequence: u64) {
+        self.keyframe = self.keyframe.max(sequence);
+    }
+
+    /// Gives up on the packets that are too late. Returns whether video now needs a keyframe.
+    pub fn expire(&mut self, now: Instant) -> bool {
+        let expired = self.missing.extract_if(.., |_, missing| missing.since + MAX_WAIT <= now);
+        expired.filter(|(sequence, missing)| missing.is_requested && *sequence >= self.keyframe).count() > 0
+    }
+
     /// Returns the packets to request now, at most [`Frame::MAX_NACKED`], and counts them as requested.
-    pub fn poll_nack(&mut self, now: Instant) -> Vec<u64> {
-        self.missing.retain(|_, missing| now.saturating_duration_since(missing.since) < MAX_WAIT);
+    pub fn poll_nack(&mut self, now: Instant, round_trip: Duration) -> Vec<u64> {
         let mut due = Vec::new();
         for (sequence, missing) in &mut self.missing {
-            if missing.nacks < MAX_NACKS && missing.nack_at <= now && due.len() < Frame::MAX_NACKED {
+            if missing.is_requested
+                && missing.nacks < MAX_NACKS
+                && missing.nack_at <= now
+                && due.len() < Frame::MAX_NACKED
+            {
                 missing.nacks += 1;
-                missing.nack_at = now + RETRY;
+                missing.nack_at = now + round_trip + RETRY_MARGIN;
                 due.push(*sequence);
             }
         }
         due
     }
 
-    /// When [`Gaps::poll_nack`] has to be called next.
+    #[must_use]
+    pub fn has_missing(&self) -> bool {
+        !self.missing.is_empty()
+    }
+
+    /// When [`Gaps::expire`] and [`Gaps::poll_nack`] have to be called next.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
-        self.missing.values().filter(|missing| missing.nacks < MAX_NACKS).map(|missing| missing.nack_at).min()
+        let due =
+            |missing: &Missing| if missing.nacks < MAX_NACKS { missing.nack_at } else { missing.since + MAX_WAIT };
+        self.missing.values().filter(|missing| missing.is_requested).map(due).min()
     }
 }
 
@@ -106,22 +130,36 @@ impl Gaps {
 mod tests {
     use super::*;
 
+    const ROUND_TRIP: Duration = Duration::from_millis(200);
+
     #[test]
-    fn a_gap_is_nacked_three_times_and_then_abandoned() {
+    fn a_gap_is_nacked_once_in_each_round_trip_and_then_abandoned() {
         let start = Instant::now();
         let mut gaps = Gaps::default();
         assert_eq!(gaps.handle_packet(start, 10), Arrival::New);
         assert_eq!(gaps.handle_packet(start, 13), Arrival::New);
-        assert_eq!(gaps.poll_nack(start), Vec::<u64>::new());
+        assert_eq!(gaps.poll_nack(start, ROUND_TRIP), Vec::<u64>::new());
         let mut now = start;
         let mut asked = 0;
-        while let Some(at) = gaps.poll_timeout() {
+        while let Some(at) = gaps.poll_timeout().filter(|at| !gaps.expire(*at)) {
             now = at;
-            assert_eq!(gaps.poll_nack(now), vec![11, 12]);
+            assert_eq!(gaps.poll_nack(now, ROUND_TRIP), vec![11, 12]);
             asked += 1;
         }
-        assert_eq!(asked, MAX_NACKS);
-        assert!(now - start < Duration::from_millis(150));
+        assert_eq!(asked, 5);
+        assert_eq!(now - start, REORDER_DELAY + 4 * (ROUND_TRIP + RETRY_MARGIN));
+        assert_eq!(gaps.poll_timeout(), None);
+    }
+
+    #[test]
+    fn a_packet_that_stays_lost_needs_a_keyframe_unless_one_has_followed() {
+        for (keyframe, needs_one) in [(10, true), (12, false)] {
+            let (start, mut gaps) = (Instant::now(), Gaps::default());
+            gaps.handle_packet(start, 10);
+            gaps.handle_packet(start, 12);
+            gaps.handle_keyframe(keyframe);
+            assert_eq!([MAX_WAIT / 2, MAX_WAIT].map(|after| gaps.expire(start + after)), [false, needs_one]);
+        }
     }
 
     #[test]

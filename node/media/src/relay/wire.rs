@@ -6,7 +6,7 @@
 //! pull, release | … | room u128 | session u128 | layer and source : u8 | handle u32 |
 //! keyframe      | … | room u128 | session u128 | layer and source : u8 |
 //! nack          | … | room u128 | session u128 | layer and source : u8 | handle u32 | sequences u48 … |
-//! shapes        | … | room u128 | session u128 | source u8 | (width u16 | height u16 | bitrate u32 | savings u8 u8 | alternative·16 + active : u8) … |
+//! shapes        | … | room u128 | session u128 | source u8 | (width u16 | height u16 | bitrate u32 | savings u8 u8 | alternative·16 + withheld·2 + active : u8) … |
 //! budgets       | … | room u128 | session u128 | source u8 | (only tapped·128 + subscribers : u8 | bits u32) × 3 |
 //! via           | … | room u128 | session u128 | source u8 | nodes u64 … |
 //! message       | … | room u128 | lane u8 | contents, as `crate::message` has them … |
@@ -30,6 +30,7 @@ use super::{Frame, ingress_worker};
 use crate::layer::{Budget, Budgets, LayerId, LayerShape, MAX_LAYERS};
 use crate::message::{Lane, Message};
 
+pub mod link;
 mod read;
 
 use read::Reader;
@@ -50,6 +51,8 @@ const BUDGETS: u8 = 8;
 // Nodes of Plenary 0.1 ignore the following frame kinds.
 const CONTINUE: u8 = 9;
 const VIA: u8 = 10;
+/// See [`link`].
+const LINK: u8 = 11;
 
 const MARKER: u8 = 0x01;
 const IS_KEYFRAME: u8 = 0x02;
@@ -134,7 +137,8 @@ pub fn encode(frame: &Frame, out: &mut Vec<u8>) {
                 out.extend_from_slice(&shape.size.height.to_be_bytes());
                 out.extend_from_slice(&shape.bitrate.to_be_bytes());
                 out.extend_from_slice(&shape.temporal_savings);
-                out.push(shape.alternative.map_or(0, codec_number) << CODEC_SHIFT | u8::from(shape.active));
+                let flags = u8::from(shape.is_withheld) << 1 | u8::from(shape.active);
+                out.push(shape.alternative.map_or(0, codec_number) << CODEC_SHIFT | flags);
             }
         }
         Frame::Budgets { room, track, budgets } => {
@@ -354,7 +358,8 @@ fn shapes(reader: &mut Reader<'_>) -> Result<Frame, FrameError> {
         let flags = reader.u8()?;
         // Plenary 0.5 would misread an alternative as active, but its clusters have none.
         let alternative = Some(read_codec(flags >> CODEC_SHIFT)?).filter(|codec| !codec.is_audio());
-        shapes.push(LayerShape { size, bitrate, temporal_savings, active: flags & 1 != 0, alternative });
+        let (active, is_withheld) = (flags & 1 != 0, flags & 2 != 0);
+        shapes.push(LayerShape { size, bitrate, temporal_savings, active, is_withheld, alternative });
     }
     Ok(Frame::Shapes { room, track, shapes })
 }

@@ -15,14 +15,11 @@ use plenary_model::{MediaKind, TrackId};
 
 use super::meter::LAYER_BITRATE_FACTOR;
 use super::{Layer, Shard, ShardContext};
-use crate::bandwidth::allocation::HEADROOM;
+use crate::bandwidth::allocation::{HEADROOM, USED_SHARE};
 use crate::io::{Peer, SessionEvent};
 use crate::layer::{Budget, Budgets, LayerShape, MAX_LAYERS};
 use crate::relay::Frame;
 
-/// The share of a budget that is used: the first value for a new layer, whose keyframe must also get through, the
-/// second for an established layer. The margin absorbs variations in video bitrate and available bandwidth.
-const USED_SHARE: (f64, f64) = (0.75, 0.9);
 /// The minimum bitrate of a 720p layer, in bit/s: below it, the next smaller layer looks better. A layer needs the
 /// first value to start, and the second to continue. (The second, and a maximum of 2,500 kbit/s, are from libwebrtc's
 /// `video/config/simulcast.cc`.)
@@ -237,7 +234,14 @@ mod tests {
     use super::*;
 
     const fn shape(width: u16, height: u16, bitrate: u32) -> LayerShape {
-        LayerShape { size: Size { width, height }, bitrate, temporal_savings: [0, 0], active: false, alternative: None }
+        LayerShape {
+            size: Size { width, height },
+            bitrate,
+            temporal_savings: [0, 0],
+            active: false,
+            is_withheld: false,
+            alternative: None,
+        }
     }
 
     const CAMERA: [LayerShape; 3] = [shape(320, 180, 150_000), shape(640, 360, 800_000), shape(1_280, 720, 2_500_000)];

@@ -173,7 +173,7 @@ impl Shard {
         let Some(session) = context.sessions.get_mut(key) else { return };
         let mut slot_indices: Vec<(usize, TrackId, u8)> = Vec::new();
         let mut subscriptions = Vec::new();
-        let (mut shed, mut is_busy) = (Vec::new(), false);
+        let (mut shed, mut withheld, mut is_busy) = (Vec::new(), Vec::new(), false);
         for (tile, (id, wanted)) in session.wanted_video.iter().enumerate() {
             let Some(track) = self.tracks.get(id) else { continue };
             let slot = session.table.slot_of(*id).and_then(|slot| session.slot_index(slot.kind, slot.index));
@@ -190,6 +190,8 @@ impl Shard {
                 shed.push((index, *id));
                 continue;
             }
+            // The slot keeps its layer, so that the pull stays, and the link can resume it.
+            withheld.extend(track.shapes.first().is_some_and(|shape| shape.is_withheld).then_some(*id));
             let forwarder = &session.slots[index].forwarder;
             let is_new = forwarder.current().is_none_or(|shown| shown.track != *id);
             let paused = session.was_paused(context.now, *id);
@@ -261,7 +263,8 @@ impl Shard {
         if std::mem::replace(&mut session.is_busy, is_busy) != is_busy {
             context.effects.notify(session.id, SessionEvent::Busy(is_busy));
         }
-        let shed: Vec<TrackId> = shed.into_iter().map(|(_, track)| track).collect();
+        withheld.retain(|track| !paused.contains(track));
+        let shed: Vec<TrackId> = shed.into_iter().map(|(_, track)| track).chain(withheld).collect();
         if session.set_paused(context.now, paused.clone()) || session.shed != shed {
             paused.extend(&shed);
             session.shed = shed;
@@ -285,7 +288,14 @@ mod tests {
                 let (size, bitrate) = (Size { width, height }, u32::from(width) * u32::from(height));
                 withhold_above(
                     max_height,
-                    LayerShape { size, bitrate, temporal_savings: [0, 0], active: true, alternative: None },
+                    LayerShape {
+                        size,
+                        bitrate,
+                        temporal_savings: [0, 0],
+                        active: true,
+                        is_withheld: false,
+                        alternative: None,
+                    },
                 )
             });
             let wanted = Size { width: 3_840, height: 2_160 };

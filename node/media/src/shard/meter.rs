@@ -138,6 +138,7 @@ impl LayerMeter {
             bitrate: u32::try_from(self.bitrate).unwrap_or(u32::MAX),
             temporal_savings: self.temporal_savings(),
             active: self.is_active(),
+            is_withheld: false,
             alternative: None,
         }
     }
@@ -191,6 +192,7 @@ mod tests {
         bitrate: 500_000,
         temporal_savings: [0, 0],
         active: true,
+        is_withheld: false,
         alternative: None,
     };
 
@@ -241,6 +243,7 @@ mod tests {
                 bitrate: 1_500_000,
                 temporal_savings: [0, 0],
                 active: false,
+                is_withheld: false,
                 alternative: None,
             }
         );

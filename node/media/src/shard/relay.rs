@@ -13,12 +13,18 @@ use crate::layer::LayerId;
 use crate::relay::{Arrival, Frame, Gaps};
 
 impl Shard {
-    /// Pulls a layer that is in use from its upstream peers. Starts the linger time when it is not in use any more.
+    /// Pulls a layer that is in use from its upstream peers. Starts the linger time when it is not in use any more,
+    /// unless another layer has replaced it.
     pub(super) fn reconcile_pull(&mut self, context: &mut ShardContext<'_>, id: LayerId, audible: bool) {
         let Some(track) = self.tracks.get_mut(&id.track) else { return };
         let (live, sources) = (track.live, track.sources.clone());
+        let is_shown = track.layers_mut().any(|(_, layer)| layer.is_wanted());
         let Some(layer) = track.layer_mut(id.layer) else { return };
         let wanted = live && (audible || layer.is_wanted());
+        if live && is_shown && !wanted && matches!(sources[..], [Peer::Node(_), ..]) {
+            // Two layers of a track may not fit the link.
+            return self.release(context, id);
+        }
         let pulled: Vec<Peer> = layer.upstream.iter().map(|pull| pull.peer).collect();
         layer.idle_since = if wanted || pulled.is_empty() { None } else { layer.idle_since.or(Some(context.now)) };
         if let Some(since) = layer.idle_since {
@@ -181,6 +187,9 @@ impl Shard {
             return;
         };
         let arrival = layer.gaps.handle_packet(context.now, packet.sequence);
+        if packet.keyframe {
+            layer.gaps.handle_keyframe(packet.sequence);
+        }
         let nack_at = layer.gaps.poll_timeout();
         let changes_sources = match from {
             Peer::Worker(_) => false,
@@ -224,17 +233,27 @@ impl Shard {
 
     /// Sends NACKs for the missing packets of a layer.
     pub(super) fn poll_nack(&mut self, context: &mut ShardContext<'_>, id: LayerId) {
+        let upstream =
+            self.layer(id).filter(|layer| layer.gaps.has_missing()).and_then(|_| self.main_upstream(context.now, id));
+        let Some(Upstream { peer, handle }) = upstream else { return };
+        let round_trip = match peer {
+            Peer::Node(node) => context.round_trips.get(&node).copied(),
+            Peer::Worker(_) => None,
+        };
         let Some(layer) = self.layer_mut(id) else { return };
-        let sequences = layer.gaps.poll_nack(context.now);
+        // A browser would wait three seconds before it asks.
+        let needs_keyframe = layer.gaps.expire(context.now) && matches!(peer, Peer::Node(_));
+        let sequences = layer.gaps.poll_nack(context.now, round_trip.unwrap_or_default());
         let next = layer.gaps.poll_timeout();
-        if !sequences.is_empty()
-            && let Some(Upstream { peer, handle }) = self.main_upstream(context.now, id)
-        {
+        if !sequences.is_empty() {
             context.effects.stats.relay_nacked += sequences.len() as u64;
             context.effects.relay(peer, Frame::Nack { room: self.room, layer: id, handle, sequences });
         }
         if let Some(at) = next {
             self.schedule(at);
+        }
+        if needs_keyframe {
+            self.request_keyframe(context, id);
         }
     }
 

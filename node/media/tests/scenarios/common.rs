@@ -12,14 +12,18 @@
 //! To keep their effects from spreading, each flow of datagrams has its own sequence of losses and delays.
 //! Runs can still differ when a client loses packets of several streams at once, or a handshake message.
 
+mod bottleneck;
 mod client;
 mod mesh;
 mod network;
+mod playout;
 mod world;
 
+pub(crate) use bottleneck::Bottleneck;
 pub(crate) use client::{Received, ReceivedMessage, Tag};
 pub(crate) use mesh::{Mesh, PAYLOAD, People, link};
 pub(crate) use network::{Link, Quality};
+pub(crate) use playout::{Speech, Video};
 pub(crate) use world::{Tracer, World};
 
 use std::time::Duration;

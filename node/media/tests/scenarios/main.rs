@@ -28,6 +28,8 @@ mod handover;
 #[cfg(test)]
 mod limits;
 #[cfg(test)]
+mod links;
+#[cfg(test)]
 mod malformed;
 #[cfg(test)]
 mod messages;

@@ -88,6 +88,31 @@ fn variables_mean_what_people_type() {
 }
 
 #[test]
+fn zone_limits_come_from_the_file_or_from_variables() {
+    let file = "[media_link]\nzone_limits_mbps = { \"US-East\" = 200 }";
+    let limit =
+        |file: &str, variables: &[(&str, &str)]| load(file, variables).unwrap().media_link.zone_limit("US-East");
+    let (all, one) = ("PLENARY__MEDIA_LINK__ZONE_LIMITS_MBPS", "PLENARY__MEDIA_LINK__ZONE_LIMITS_MBPS__US_EAST");
+    assert_eq!(limit("", &[]), None);
+    assert_eq!(limit(file, &[]), Some(200_000_000));
+    assert_eq!(limit(file, &[(all, "")]), Some(200_000_000));
+    assert_eq!(limit(file, &[(all, r#"{"US-East": 3}"#)]), Some(3_000_000));
+    assert_eq!(limit(file, &[(one, "4")]), Some(4_000_000));
+    assert_eq!(limit("", &[(one, "5")]), Some(5_000_000));
+    let link = load(file, &[]).unwrap().media_link;
+    assert!(link.unknown_zones(&["eu", "us-east"]).is_empty());
+    assert_eq!(link.unknown_zones(&["eu", "us-west"]), ["US-East"]);
+}
+
+#[test]
+fn a_senseless_zone_limit_is_refused_with_its_key_and_zone() {
+    for value in ["0", "-5", "0.5", "nan", "\"fast\"", "[1]"] {
+        let error = load(&format!("[media_link]\nzone_limits_mbps = {{ us-east = {value} }}"), &[]).unwrap_err();
+        assert!(error.contains("`media_link.zone_limits_mbps") && error.contains("us-east"), "{value}: {error}");
+    }
+}
+
+#[test]
 fn a_file_means_what_people_type() {
     let cases: &[(&str, Look, &str)] = &[
         ("[media]\nworkers = \"2\"", WORKERS, "2"),

@@ -1,5 +1,6 @@
 //! The sections `[http]`, `[control]` and `[media_link]`, and the default ports.
 
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use ipnet::IpNet;
@@ -7,6 +8,7 @@ use reqwest::header::HeaderValue;
 use serde::Deserialize;
 
 use crate::config::host_address::HostAddress;
+use crate::config::tree::normal;
 
 /// The default HTTP port.
 pub const DEFAULT_HTTP_PORT: u16 = 4500;
@@ -106,7 +108,7 @@ impl Default for Control {
     }
 }
 
-/// A QUIC endpoint between nodes.
+/// The QUIC endpoint for media relayed between nodes.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Link {
@@ -114,11 +116,27 @@ pub struct Link {
     pub listen: SocketAddr,
     /// The address or host name announced to other nodes, when it differs from the bound address.
     pub advertise: Option<HostAddress>,
+    /// The most Mbit/s that this node's whole zone sends to other zones, by their names.
+    pub zone_limits_mbps: BTreeMap<String, u32>,
 }
 
 impl Default for Link {
     fn default() -> Self {
-        Self { listen: SocketAddr::new(ANY, MEDIA_LINK_PORT), advertise: None }
+        Self { listen: SocketAddr::new(ANY, MEDIA_LINK_PORT), advertise: None, zone_limits_mbps: BTreeMap::new() }
+    }
+}
+
+impl Link {
+    /// The limit towards a zone in bit/s. Names are compared like keys, since a variable's name can't hold `us-east`.
+    pub(crate) fn zone_limit(&self, zone: &str) -> Option<u64> {
+        let limits = self.zone_limits_mbps.iter().filter(|(name, _)| normal(name) == normal(zone));
+        limits.map(|(_, mbps)| u64::from(*mbps) * 1_000_000).min()
+    }
+
+    /// The names that have a limit, but match none of `zones`.
+    pub(crate) fn unknown_zones(&self, zones: &[&str]) -> Vec<&str> {
+        let names = self.zone_limits_mbps.keys().map(String::as_str);
+        names.filter(|name| zones.iter().all(|zone| normal(zone) != normal(name))).collect()
     }
 }
 

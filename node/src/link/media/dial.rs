@@ -10,11 +10,12 @@ use quinn::{ClientConfig, Connection, Endpoint};
 use tokio::time::timeout_at;
 
 use super::pump::ReliableStreams;
-use super::wire;
+use super::{SOCKET_BUFFER, wire};
 use crate::link::address_book::AddressBook;
 use crate::link::identity::Identity;
-use crate::link::race;
 use crate::link::refusal::{Refusal, Refusals};
+use crate::link::tls::Alpn;
+use crate::link::{race, socket};
 
 /// The timeout from the first packet to the peer's first frame. It allows two round trips between continents.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
@@ -40,6 +41,13 @@ pub(crate) struct Established {
     pub(crate) dialled: Option<SocketAddr>,
 }
 
+/// A connection that a peer has opened.
+pub(crate) enum Arrival {
+    Link(Established),
+    /// Another [flow](super::flows) of the open link.
+    Flow(Connection),
+}
+
 impl Dialler {
     /// Connects to `node` and waits until it has accepted the link. The error says why that failed.
     pub(crate) async fn dial(self: Arc<Self>, node: NodeId, address: SocketAddr) -> Result<Established, String> {
@@ -53,7 +61,7 @@ impl Dialler {
     pub(crate) async fn probe(&self, node: NodeId, address: SocketAddr) -> Result<(), String> {
         let deadline = tokio::time::Instant::now() + 2 * CONNECT_TIMEOUT;
         let addresses = self.addresses.media_addresses(node, address);
-        let handshake = race::first_connected(addresses, |address| self.connect(node, address));
+        let handshake = race::first_connected(addresses, |address| self.connect(&self.endpoint, node, address));
         let connection = timeout_at(deadline, handshake).await.map_err(|_| format!("no response from {address}"))??;
         // An empty stream makes the peer close the connection. Closing it here could abort the peer's handshake, which
         // the peer would log as a refusal. A peer that is too busy for that has still been reached.
@@ -65,12 +73,27 @@ impl Dialler {
         Ok(())
     }
 
+    /// Connects to `node` from a new socket, which is closed with the connection. The error says why that failed.
+    pub(crate) async fn open_flow(&self, node: NodeId, address: SocketAddr) -> Result<Connection, String> {
+        let mut local = self.endpoint.local_addr().map_err(|error| error.to_string())?;
+        local.set_port(0);
+        let bound = socket::bind(&self.identity, Alpn::Media, local, SOCKET_BUFFER, None);
+        let (endpoint, _) = bound.map_err(|error| error.to_string())?;
+        let addresses = self.addresses.media_addresses(node, address);
+        let connection = race::first_connected(addresses, |address| self.connect(&endpoint, node, address)).await?;
+        wire::announce_flow(&connection).await.map_err(|error| error.to_string())?;
+        Ok(connection)
+    }
+
     async fn attempt(&self, node: NodeId, address: SocketAddr) -> Result<Established, String> {
         let addresses = self.addresses.media_addresses(node, address);
-        let connection = race::first_connected(addresses, |address| self.connect(node, address)).await?;
+        let connection =
+            race::first_connected(addresses, |address| self.connect(&self.endpoint, node, address)).await?;
         let opened = async {
             let ours = wire::open_reliable(&connection, true).await?;
-            let (theirs, peer_wants) = wire::accept_reliable(&connection).await?;
+            let first = wire::accept_reliable(&connection).await?;
+            let (theirs, peer_wants) =
+                first.ok_or(wire::StreamError::Malformed("only the connecting side opens a flow"))?;
             Ok::<_, wire::StreamError>((ReliableStreams { ours: Some(ours), theirs }, peer_wants))
         };
         match opened.await {
@@ -83,10 +106,10 @@ impl Dialler {
         }
     }
 
-    async fn connect(&self, node: NodeId, address: SocketAddr) -> Result<Connection, String> {
+    async fn connect(&self, endpoint: &Endpoint, node: NodeId, address: SocketAddr) -> Result<Connection, String> {
         let name = self.identity.server_name(node);
         let client = ClientConfig::clone(&self.client.load());
-        let connecting = self.endpoint.connect_with(client, address, &name);
+        let connecting = endpoint.connect_with(client, address, &name);
         connecting.map_err(|error| error.to_string())?.await.map_err(|error| {
             self.record(address, &error);
             error.to_string()
@@ -101,9 +124,14 @@ impl Dialler {
 }
 
 /// Accepts a connection: waits for the peer's first frame.
-pub(crate) async fn accept(connection: Connection) -> Result<Established, String> {
+pub(crate) async fn accept(connection: Connection) -> Result<Arrival, String> {
     let opened = tokio::time::timeout(CONNECT_TIMEOUT, wire::accept_reliable(&connection));
     let Ok(opened) = opened.await else { return Err("the peer sent no frame".to_owned()) };
-    let (theirs, peer_wants) = opened.map_err(|error| error.to_string())?;
-    Ok(Established { connection, streams: ReliableStreams { ours: None, theirs }, peer_wants, dialled: None })
+    Ok(match opened.map_err(|error| error.to_string())? {
+        Some((theirs, peer_wants)) => {
+            let streams = ReliableStreams { ours: None, theirs };
+            Arrival::Link(Established { connection, streams, peer_wants, dialled: None })
+        }
+        None => Arrival::Flow(connection),
+    })
 }

@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use arc_swap::ArcSwapOption;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use plenary_directory::model::NodeId;
 use quinn::{Connection, VarInt};
 use tokio::sync::{mpsc, watch};
@@ -21,12 +22,12 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::dial::{Dialler, Established};
-use super::pump::{self, LinkReceiver};
+use super::dial::{Arrival, Dialler, Established};
+use super::driver::Driver;
 use super::sender::LinkSender;
-use super::stats::{Counters, LinkStats};
+use super::stats::{Counters, LinkStats, Totals};
 use super::wire::Frame;
-use super::{DownReason, MediaSink};
+use super::{DownReason, MediaSink, flows, pump};
 
 /// How long the peer's connection is kept on hold while this node's own attempt is in progress.
 const HOLD_TIMEOUT: Duration = Duration::from_millis(200);
@@ -35,25 +36,31 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(25);
 /// The longest delay between attempts. It is short, so that a restarted node is reached soon.
 const MAX_BACKOFF: Duration = Duration::from_millis(500);
 /// The maximum number of queued incoming connections from one peer.
-pub(crate) const INCOMING_QUEUE: usize = 4;
+pub(crate) const INCOMING_QUEUE: usize = 4 + flows::MAX_FLOWS;
 
 /// The per-peer state that is shared across the endpoint.
 #[derive(Debug)]
 pub(crate) struct Peer {
     pub(crate) node: NodeId,
     pub(crate) sender: ArcSwapOption<LinkSender>,
-    pub(crate) counters: Arc<Counters>,
+    pub(crate) counters: Counters,
+    /// The totals of earlier connections. Locked while `sender` is taken away.
+    pub(crate) earlier: Mutex<Totals>,
+    /// The operator's limit in bit/s.
+    pub(crate) cap: Mutex<Option<u64>>,
     /// The peer's address while this node needs the link.
     pub(crate) desired: watch::Sender<Option<SocketAddr>>,
-    pub(crate) incoming: mpsc::Sender<Established>,
+    pub(crate) incoming: mpsc::Sender<Arrival>,
 }
 
 impl Peer {
     pub(crate) fn stats(&self) -> LinkStats {
+        let earlier = self.earlier.lock();
         let sender = self.sender.load();
         let rtt = |sender: &Arc<LinkSender>| u64::try_from(sender.connection.rtt().as_micros()).unwrap_or(u64::MAX);
         let counters = &self.counters;
-        let path = sender.as_ref().map(|sender| sender.connection.stats().path).unwrap_or_default();
+        let totals = earlier.plus(sender.as_ref().map(|sender| sender.totals()).unwrap_or_default());
+        let condition = sender.as_ref().map(|sender| *sender.condition.lock()).unwrap_or_default();
         LinkStats {
             peer: self.node,
             up: sender.is_some(),
@@ -71,9 +78,21 @@ impl Peer {
             reliable_bytes_received: counters.reliable_received.bytes(),
             dropped: counters.dropped.count(),
             displacing: counters.displacing.count(),
-            packets_sent: path.sent_packets,
-            packets_lost: path.lost_packets,
+            packets_sent: totals.packets_sent,
+            packets_lost: totals.packets_lost,
+            estimate: condition.estimate,
+            is_capped: condition.is_capped,
+            reduced_tracks: condition.reduced_tracks,
+            paused_tracks: condition.paused_tracks,
+            stale_bytes: totals.stale_bytes,
+            parity_bytes: totals.parity_bytes,
+            flows: sender.as_ref().map_or(0, |sender| sender.flows()),
         }
+    }
+
+    fn retire_sender(&self) {
+        let mut earlier = self.earlier.lock();
+        *earlier = earlier.plus(self.sender.swap(None).map(|sender| sender.totals()).unwrap_or_default());
     }
 }
 
@@ -81,10 +100,10 @@ impl Peer {
 pub(crate) struct LinkTask {
     me: NodeId,
     peer: Arc<Peer>,
-    receiver: LinkReceiver,
+    sink: Arc<dyn MediaSink>,
     dialler: Arc<Dialler>,
     desired: watch::Receiver<Option<SocketAddr>>,
-    incoming: mpsc::Receiver<Established>,
+    incoming: mpsc::Receiver<Arrival>,
     link: Option<Link>,
     dial: Option<Dial>,
     held: Option<(Established, Instant)>,
@@ -92,7 +111,7 @@ pub(crate) struct LinkTask {
 }
 
 struct Link {
-    sender: Arc<LinkSender>,
+    driver: Arc<Driver>,
     dialled: Option<SocketAddr>,
     pumps: JoinSet<()>,
     peer_wants: watch::Receiver<bool>,
@@ -114,7 +133,7 @@ struct Backoff {
 
 enum Event {
     Changed,
-    Incoming(Established),
+    Incoming(Arrival),
     Dialled(Result<Established, String>),
     HoldOver,
     LinkOver,
@@ -126,12 +145,11 @@ impl LinkTask {
         dialler: Arc<Dialler>,
         sink: Arc<dyn MediaSink>,
         peer: Arc<Peer>,
-        incoming: mpsc::Receiver<Established>,
+        incoming: mpsc::Receiver<Arrival>,
     ) -> Self {
-        let receiver = LinkReceiver { peer: peer.node, sink, counters: Arc::clone(&peer.counters) };
         let (me, desired) = (dialler.identity.node(), peer.desired.subscribe());
         let backoff = Backoff::default();
-        Self { me, peer, receiver, dialler, desired, incoming, link: None, dial: None, held: None, backoff }
+        Self { me, peer, sink, dialler, desired, incoming, link: None, dial: None, held: None, backoff }
     }
 
     /// Runs until the endpoint closes.
@@ -140,7 +158,12 @@ impl LinkTask {
             self.reconcile().await;
             match self.next(&closing).await {
                 Event::Changed => {}
-                Event::Incoming(established) => self.handle_incoming(established).await,
+                Event::Incoming(Arrival::Link(established)) => self.handle_incoming(established).await,
+                Event::Incoming(Arrival::Flow(connection)) => {
+                    if let Some(link) = &mut self.link {
+                        link.pumps.spawn(flows::send(Arc::clone(&link.driver), connection));
+                    }
+                }
                 Event::Dialled(outcome) => self.handle_dialled(outcome).await,
                 Event::HoldOver => self.release_held().await,
                 Event::LinkOver => self.handle_link_over().await,
@@ -160,7 +183,7 @@ impl LinkTask {
         tokio::select! {
             () = closing.cancelled() => Event::Closing,
             Some(_) = optional(pumps.map(JoinSet::join_next)) => Event::LinkOver,
-            Some(established) = self.incoming.recv() => Event::Incoming(established),
+            Some(arrival) = self.incoming.recv() => Event::Incoming(arrival),
             outcome = optional(self.dial.as_mut().map(|dial| &mut dial.outcome)) => Event::Dialled(outcome),
             Ok(()) = self.desired.changed() => Event::Changed,
             Ok(()) = optional(peer_wants.map(watch::Receiver::changed)) => Event::Changed,
@@ -202,7 +225,7 @@ impl LinkTask {
         if link.sent_wanted != wanted {
             link.sent_wanted = wanted;
             // Ignore errors: a full queue closes the link, and the next link's first frame carries the flag.
-            let _ = link.sender.send_frame(Frame::Wanted(wanted));
+            let _ = link.driver.sender.send_frame(Frame::Wanted(wanted));
         }
         if !wanted && !*link.peer_wants.borrow_and_update() {
             self.end_link(DownReason::NotWanted).await;
@@ -253,7 +276,7 @@ impl LinkTask {
     }
 
     async fn handle_link_over(&mut self) {
-        if let Some(reason) = self.link.as_ref().map(|link| link.sender.down_reason()) {
+        if let Some(reason) = self.link.as_ref().map(|link| link.driver.sender.down_reason()) {
             self.backoff.until = Some(Instant::now() + INITIAL_BACKOFF);
             self.end_link(reason).await;
         }
@@ -276,19 +299,23 @@ impl LinkTask {
         self.peer.counters.ups.add(0);
         self.peer.sender.store(Some(Arc::clone(&sender)));
         tracing::info!(peer = %self.peer.node, dialled_by_us = dialled.is_some(), "media link up");
-        self.receiver.sink.up(self.peer.node);
-        let pumps = pump::start(&sender, queues, streams, sent_wanted, &self.receiver, peer_wants);
-        self.link = Some(Link { sender, dialled, pumps, peer_wants: seen, sent_wanted });
+        self.sink.up(self.peer.node);
+        let driver = Arc::new(Driver::new(sender, Arc::clone(&self.peer), Arc::clone(&self.sink)));
+        let mut pumps = pump::start(&driver, queues, streams, sent_wanted, peer_wants);
+        for _ in 0..flows::wanted() {
+            pumps.spawn(flows::receive(Arc::clone(&driver), Arc::clone(&self.dialler)));
+        }
+        self.link = Some(Link { driver, dialled, pumps, peer_wants: seen, sent_wanted });
     }
 
     /// Closes the link if it is open. Nothing more arrives over it once this returns.
     async fn end_link(&mut self, reason: DownReason) {
         let Some(mut link) = self.link.take() else { return };
-        self.peer.sender.store(None);
-        link.sender.close(reason);
+        self.peer.retire_sender();
+        link.driver.sender.close(reason);
         link.pumps.shutdown().await;
         tracing::info!(peer = %self.peer.node, reason = reason.label(), "media link down");
-        self.receiver.sink.down(self.peer.node, reason);
+        self.sink.down(self.peer.node, reason);
     }
 }
 

@@ -16,7 +16,7 @@ pub struct LinkStats {
     pub rtt_micros: Option<u64>,
     /// How many times the link came up.
     pub ups: u64,
-    /// Datagrams passed to the connection, including those sent on a stream.
+    /// Datagrams passed to the connection, including those sent on a stream, but not those that only measure the delay.
     pub datagrams_sent: u64,
     /// Bytes in these datagrams.
     pub datagram_bytes_sent: u64,
@@ -38,12 +38,53 @@ pub struct LinkStats {
     pub dropped: u64,
     /// Datagrams that displaced older datagrams because the connection's queue was full.
     pub displacing: u64,
-    /// QUIC packets sent on the present connection.
+    /// QUIC packets sent.
     #[serde(default)]
     pub packets_sent: u64,
     /// How many of these packets were lost.
     #[serde(default)]
     pub packets_lost: u64,
+    /// The rate towards the peer in bit/s, or the operator's limit if that is lower; `None` while the link has met neither.
+    #[serde(default)]
+    pub estimate: Option<u64>,
+    /// Whether `estimate` is the operator's limit.
+    #[serde(default)]
+    pub is_capped: bool,
+    /// The video tracks that the peer now gets smaller than it wants them.
+    #[serde(default)]
+    pub reduced_tracks: usize,
+    /// The video tracks that are paused, because the link has no room for them.
+    #[serde(default)]
+    pub paused_tracks: usize,
+    /// The bytes of video and lossy messages that were dropped, because they would have come too late.
+    #[serde(default)]
+    pub stale_bytes: u64,
+    /// The bytes of forward error correction sent.
+    #[serde(default)]
+    pub parity_bytes: u64,
+    /// The QUIC connections that carry the link.
+    #[serde(default)]
+    pub flows: usize,
+}
+
+/// The counters that begin anew with each connection.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Totals {
+    pub(crate) packets_sent: u64,
+    pub(crate) packets_lost: u64,
+    pub(crate) stale_bytes: u64,
+    pub(crate) parity_bytes: u64,
+}
+
+impl Totals {
+    pub(crate) const fn plus(self, other: Self) -> Self {
+        Self {
+            packets_sent: self.packets_sent + other.packets_sent,
+            packets_lost: self.packets_lost + other.packets_lost,
+            stale_bytes: self.stale_bytes + other.stale_bytes,
+            parity_bytes: self.parity_bytes + other.parity_bytes,
+        }
+    }
 }
 
 /// The count and the total bytes of one kind of traffic.

@@ -1,7 +1,13 @@
 use std::net::UdpSocket;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use plenary_codec::packet::{Codec, Lag, Packet};
+use plenary_codec::temporal::Temporal;
+use plenary_directory::model::{RoomId, SessionId, Source, TrackId};
+use plenary_media::layer::LayerId;
+use plenary_media::relay::{Frame, wire as relay_wire};
 use tokio::task::JoinSet;
+use uuid::Uuid;
 
 use super::*;
 use crate::link::LinkThreads;
@@ -54,6 +60,8 @@ impl MediaSink for EventLog {
     fn down(&self, peer: NodeId, reason: DownReason) {
         self.write(peer, Seen::Down(peer.number(), reason), true);
     }
+
+    fn round_trip(&self, _: NodeId, _: Duration) {}
 
     fn datagrams(&self, peer: NodeId, payloads: Vec<Bytes>) {
         for payload in payloads {
@@ -351,6 +359,59 @@ async fn media_does_not_wait_for_the_tasks_of_the_node() {
     wait_for("both ends are up", &|| one.is_up(2) && two.is_up(1));
     one.link.send_datagrams(NodeId::new(2), vec![Bytes::from("a packet")]).unwrap();
     wait_for("it arrives", &|| two.events.seen().len() == 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_busy_link_spreads_its_video_over_more_flows_and_outlasts_them() {
+    let (_cluster, one, two) = pair().await;
+    let track = TrackId { session: SessionId::from_uuid(Uuid::nil()), source: Source::Camera };
+    let encoded = |frame: &Frame| {
+        let mut bytes = Vec::new();
+        relay_wire::encode(frame, &mut bytes);
+        Bytes::from(bytes)
+    };
+    for handle in [0, 1] {
+        let (room, layer) = (RoomId::from_uuid(Uuid::from_u128(handle.into())), LayerId::lowest(track));
+        let pull = Frame::Pull { room, layer, handle, continues: false };
+        two.link.send_reliable(NodeId::new(1), encoded(&pull)).unwrap();
+    }
+    eventually("the pulls arrive", || one.events.seen().len() == 3).await;
+    let arrives = async |sequence: u64| {
+        let packet = Packet {
+            sequence,
+            rtp_time: 0,
+            capture: tokio::time::Instant::now().into_std(),
+            origin_capture: 0,
+            lag: Lag::NONE,
+            marker: true,
+            codec: Codec::Vp8,
+            keyframe: true,
+            temporal: Temporal::default(),
+            down_switch: false,
+            audio_level: None,
+            voice: None,
+            payload: [1; 100].into(),
+        };
+        let frames = [0, 1].map(|handle| encoded(&Frame::Media { handle, packet: packet.clone() }));
+        one.link.send_datagrams(NodeId::new(2), frames.to_vec()).unwrap();
+        let has = |frame: &Bytes| two.events.0.lock().contains(&Seen::Datagram(1, frame.clone()));
+        eventually("both layers arrive", || frames.iter().all(has)).await;
+    };
+    assert_eq!(one.link.stats()[0].flows, 1);
+    two.link.shared.peers.load()[&NodeId::new(1)].counters.datagrams_received.add(10 << 20);
+    eventually("the flows open", || {
+        one.link.send_datagrams(NodeId::new(2), vec![Bytes::from("speech")]).unwrap();
+        one.link.stats()[0].flows == 3
+    })
+    .await;
+    arrives(1).await;
+    let flows = one.link.connections().split_off(1);
+    assert_eq!(flows.iter().map(|flow| flow.stats().frame_tx.datagram).collect::<Vec<_>>(), [1, 1]);
+    assert_ne!(flows[0].remote_address(), flows[1].remote_address());
+    flows.iter().for_each(|flow| flow.close(VarInt::from_u32(0), b""));
+    eventually("the flows end", || one.link.stats()[0].flows == 1).await;
+    arrives(2).await;
+    assert_eq!((one.events.ups(), two.events.downs()), (1, vec![]));
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@
 //!   first frame says whether that side needs the link. The connecting side considers the link up when it has read that
 //!   frame.
 //! - 2, a datagram that was too large for a packet: its bytes until the end of the stream.
+//! - 3, nothing: as the first stream, it says that the connection is another [flow](super::flows) of an open link.
 
 use bytes::Bytes;
 use quinn::{RecvStream, SendStream};
@@ -14,6 +15,7 @@ pub(crate) const MAX_PAYLOAD: usize = 64 << 10;
 
 const STREAM_RELIABLE: u8 = 1;
 const STREAM_DATAGRAM: u8 = 2;
+const STREAM_FLOW: u8 = 3;
 const FRAME_DATA: u8 = 0;
 const FRAME_WANTED: u8 = 1;
 const FRAME_UNWANTED: u8 = 2;
@@ -40,6 +42,13 @@ pub(crate) enum Frame {
 pub(crate) enum Incoming {
     Reliable(RecvStream),
     Datagram(RecvStream),
+    Flow,
+}
+
+/// Tells the peer that this connection is another flow of their link.
+pub(crate) async fn announce_flow(connection: &quinn::Connection) -> Result<(), StreamError> {
+    let mut send = connection.open_uni().await.map_err(|error| StreamError::Ended(error.to_string()))?;
+    send.write_all(&[STREAM_FLOW]).await.map_err(|error| StreamError::Ended(error.to_string()))
 }
 
 /// Opens the reliable stream and tells the peer whether this side needs the link.
@@ -91,20 +100,25 @@ pub(crate) async fn read_kind(mut recv: RecvStream) -> Result<Incoming, StreamEr
     match kind[0] {
         STREAM_RELIABLE => Ok(Incoming::Reliable(recv)),
         STREAM_DATAGRAM => Ok(Incoming::Datagram(recv)),
+        STREAM_FLOW => Ok(Incoming::Flow),
         _ => Err(StreamError::Malformed("unknown stream")),
     }
 }
 
-/// Waits for the peer's reliable stream and reads whether the peer needs the link.
-pub(crate) async fn accept_reliable(connection: &quinn::Connection) -> Result<(RecvStream, bool), StreamError> {
+/// Waits for the peer's reliable stream and reads whether the peer needs the link. `None` for another flow.
+pub(crate) async fn accept_reliable(connection: &quinn::Connection) -> Result<Option<(RecvStream, bool)>, StreamError> {
     let recv = connection.accept_uni().await.map_err(|error| StreamError::Ended(error.to_string()))?;
-    let Incoming::Reliable(mut recv) = read_kind(recv).await? else {
-        return Err(StreamError::Malformed("the peer's first stream must be the reliable stream"));
+    let mut recv = match read_kind(recv).await? {
+        Incoming::Reliable(recv) => recv,
+        Incoming::Flow => return Ok(None),
+        Incoming::Datagram(_) => {
+            return Err(StreamError::Malformed("the peer's first stream must be the reliable stream"));
+        }
     };
     let Frame::Wanted(wanted) = read_frame(&mut recv).await? else {
         return Err(StreamError::Malformed("the peer's first frame must state whether it needs this link"));
     };
-    Ok((recv, wanted))
+    Ok(Some((recv, wanted)))
 }
 
 /// Sends a datagram on its own stream.

@@ -53,6 +53,8 @@ pub enum Message {
     PeerUp(Peer),
     /// A relay peer became unreachable.
     PeerDown(Peer),
+    /// The round-trip time to another node has changed.
+    RoundTrip(NodeId, std::time::Duration),
     /// A relay frame from another node, still encoded.
     Encoded {
         from: NodeId,

@@ -312,6 +312,7 @@ impl Worker {
             Message::Quality { reply } => drop(reply.send(self.parts.sfu.quality_stats())),
             Message::PeerUp(peer) => self.handle_input(Input::PeerUp(peer)),
             Message::PeerDown(peer) => self.handle_input(Input::PeerDown(peer)),
+            Message::RoundTrip(node, round_trip) => self.handle_input(Input::RoundTrip(node, round_trip)),
             Message::Frame { from, frame } => self.handle_input(Input::Relay { from, frame }),
             Message::Encoded { from, bytes } => match wire::decode(&bytes, self.now) {
                 Ok(frame) => self.handle_input(Input::Relay { from: Peer::Node(from), frame }),

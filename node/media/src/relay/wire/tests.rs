@@ -51,6 +51,7 @@ fn every_frame_decodes_to_what_was_encoded() {
         bitrate: 1_700_000,
         temporal_savings: [60, 40],
         active: true,
+        is_withheld: false,
         alternative: None,
     };
     let budgets = [Budget::default(), Budget { subscribers: 1, bits: 600_000, only_tapped: false }, Budget::ANY];

@@ -21,6 +21,7 @@ mod alternative;
 mod channels;
 mod encoder;
 mod red;
+mod simulcast;
 
 use alternative::{AV1, Alternative};
 pub(crate) use channels::ReceivedMessage;
@@ -47,6 +48,9 @@ pub(crate) struct Received {
     pub(crate) from: Tag,
     /// The number of the packet at its publisher.
     pub(crate) number: u32,
+    pub(crate) bytes: usize,
+    pub(crate) marker: bool,
+    pub(crate) starts_keyframe: bool,
 }
 
 /// How a client differs from a plain browser.
@@ -55,6 +59,7 @@ pub(crate) struct Traits {
     pub(crate) encodes: bool,
     pub(crate) uses_red: bool,
     pub(crate) has_av1: bool,
+    pub(crate) simulcast: bool,
 }
 
 #[derive(Debug)]
@@ -105,6 +110,7 @@ pub(crate) struct Client {
     /// The sources of the client's audio and video, followed by some that only the directory lists.
     pub(crate) sources: Vec<Source>,
     pub(crate) alternative: Option<Alternative>,
+    simulcast: Option<simulcast::Camera>,
     red: Option<Red>,
     channels: Vec<(ChannelId, Lane)>,
     microphone: Mid,
@@ -122,7 +128,7 @@ impl Client {
         worker: usize,
         address: SocketAddr,
         ids: (SessionId, ParticipantId),
-        Traits { encodes, uses_red, has_av1 }: Traits,
+        Traits { encodes, uses_red, has_av1, simulcast }: Traits,
     ) -> Self {
         let mut rtc = RtcConfig::new()
             .set_crypto_provider(Arc::new(str0m::crypto::from_feature_flags()))
@@ -160,6 +166,7 @@ impl Client {
             nacks_audio: false,
             sources: vec![Source::Microphone, Source::Camera],
             alternative: None,
+            simulcast: simulcast.then(simulcast::Camera::default),
             red: uses_red.then(Red::default),
             channels: Vec::new(),
             microphone: Mid::new(),
@@ -178,7 +185,8 @@ impl Client {
             let open = |lane: &Lane| (api.add_channel_with_config(channels::config(*lane)), *lane);
             self.channels = self.lanes.iter().map(open).collect();
             self.microphone = api.add_media(MediaKind::Audio, Direction::SendOnly, None, None, None);
-            self.camera = api.add_media(MediaKind::Video, Direction::SendOnly, None, None, None);
+            let layers = self.simulcast.as_ref().map(|_| simulcast::Camera::description());
+            self.camera = api.add_media(MediaKind::Video, Direction::SendOnly, None, None, layers);
         }
         for (kind, count) in [(MediaKind::Audio, audio), (MediaKind::Video, video)] {
             for _ in 0..count {
@@ -216,6 +224,9 @@ impl Client {
         }
         if let (SessionEvent::Layers { mids, .. }, Some(alternative)) = (&event, &mut self.alternative) {
             alternative.handle_layers(self.camera, mids);
+        }
+        if let (SessionEvent::Layers { rids, bitrates, .. }, Some(camera)) = (&event, &mut self.simulcast) {
+            camera.handle_layers(rids, bitrates);
         }
         self.events.push((now, event));
     }
@@ -310,7 +321,8 @@ impl Client {
             Event::KeyframeRequest(request) if request.mid != self.camera && self.alternative.is_some() => {
                 self.alternative.as_mut().unwrap().needs_keyframe = true;
             }
-            Event::KeyframeRequest(_) => {
+            Event::KeyframeRequest(request) => {
+                self.simulcast.iter_mut().for_each(|camera| camera.request_keyframe(request.rid));
                 self.keyframe_requests += 1;
                 if let Some(publisher) = self.publisher.as_mut().filter(|_| self.encoder.is_none()) {
                     publisher.keyframe = true;
@@ -357,7 +369,21 @@ impl Client {
         for (timestamp, payload) in frames {
             let number = payload[tag_at + 1..tag_at + 5].try_into().map(u32::from_be_bytes).unwrap();
             let (sequence, from) = (*packet.seq_no, payload[tag_at]);
-            self.received.push(Received { at: now, mid, audio, is_av1, sequence, timestamp, from, number });
+            let (bytes, marker) = (payload.len(), packet.header.marker);
+            let starts_keyframe = matches!(payload, [0x90, _, _, _, _, _, 0, ..]);
+            self.received.push(Received {
+                at: now,
+                mid,
+                audio,
+                is_av1,
+                sequence,
+                timestamp,
+                from,
+                number,
+                bytes,
+                marker,
+                starts_keyframe,
+            });
         }
     }
 
@@ -409,7 +435,9 @@ impl Client {
 
     fn write_video(&mut self, now: Instant, publisher: &mut Publisher) {
         let time = u32::try_from(publisher.frame * 3_000 % (1 << 32)).unwrap();
-        if !self.write_alternative(now, time, &mut publisher.number) {
+        if self.write_simulcast(now, time, &mut publisher.number)
+            || !self.write_alternative(now, time, &mut publisher.number)
+        {
             publisher.frame += 1;
             return;
         }

@@ -18,9 +18,11 @@ use super::network::{LinkState, Network, Quality};
 use super::secs;
 
 mod directory;
+mod links;
 mod sessions;
 mod transport;
 
+use links::{Ends, LinkEnd};
 use transport::InFlight;
 
 /// How long an unused relay is kept in these scenarios.
@@ -79,6 +81,8 @@ pub(crate) struct World {
     pub(crate) uses_red: bool,
     /// Whether new clients support AV1.
     pub(crate) has_av1: bool,
+    /// Whether the cameras of new clients have three layers.
+    pub(crate) simulcast: bool,
     /// The [`Client::sources`] of new clients.
     pub(crate) sources: Vec<Source>,
     /// The data channels that new clients open.
@@ -96,6 +100,7 @@ pub(crate) struct World {
     pub(crate) checks_sent: usize,
     workers: Vec<Worker>,
     network: Network<InFlight>,
+    link_ends: BTreeMap<Ends, LinkEnd>,
     /// The access links that differ from [`World::access`].
     uplinks: BTreeMap<Tag, LinkState>,
     downlinks: BTreeMap<Tag, LinkState>,
@@ -161,6 +166,7 @@ impl World {
             encodes: false,
             uses_red: false,
             has_av1: false,
+            simulcast: false,
             sources: vec![Source::Microphone, Source::Camera],
             lanes: Vec::new(),
             link_media_bytes: 0,
@@ -171,6 +177,7 @@ impl World {
             checks_sent: 0,
             workers,
             network: Network::seeded(seed),
+            link_ends: BTreeMap::new(),
             uplinks: BTreeMap::new(),
             downlinks: BTreeMap::new(),
             room: RoomId::from_uuid(Uuid::from_u128(u128::from(seed) * 7 + 1)),
@@ -227,7 +234,8 @@ impl World {
     fn step(&mut self, end: Instant) -> bool {
         let timers = self.workers.iter().filter_map(|worker| worker.sfu.poll_timeout()).map(|(at, _)| at);
         let clients = self.clients.iter().map(Client::next_at);
-        let Some(next) = timers.chain(clients).chain(self.network.next_at()).min() else { return false };
+        let links = self.link_ends.values().filter_map(|end| end.link.poll_timeout(self.now));
+        let Some(next) = timers.chain(clients).chain(links).chain(self.network.next_at()).min() else { return false };
         if next >= end {
             return false;
         }
@@ -240,6 +248,9 @@ impl World {
                 self.workers[at].sfu.handle_input(self.now, Input::Timeout).unwrap();
                 self.drain(at);
             }
+        }
+        for ends in self.link_ends.keys().copied().collect::<Vec<_>>() {
+            self.run_link(ends);
         }
         for at in 0..self.clients.len() {
             if self.clients[at].next_at() <= self.now {

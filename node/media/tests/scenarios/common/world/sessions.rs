@@ -112,7 +112,8 @@ impl World {
         command: impl FnOnce(SessionId, ParticipantId, RoomId, bool) -> Command,
     ) {
         let ids = (SessionId::from_uuid(Uuid::from_u128(0x100 + u128::from(tag))), participant);
-        let traits = Traits { encodes: self.encodes, uses_red: self.uses_red, has_av1: self.has_av1 };
+        let traits =
+            Traits { encodes: self.encodes, uses_red: self.uses_red, has_av1: self.has_av1, simulcast: self.simulcast };
         let mut client = Client::new(self.now, tag, worker, address(tag), ids, traits);
         client.lanes.clone_from(&self.lanes);
         client.sources.clone_from(&self.sources);

@@ -1,13 +1,15 @@
 //! Carries the outputs of workers and clients to their receivers.
 
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use plenary_media::io::{HostCandidate, Input, Output, Path, Peer, SessionEvent};
 use plenary_media::relay::{Frame, Reliability, wire};
 use plenary_model::{NodeId, SessionId};
 use tracing::dispatcher::with_default;
 
+use super::links::Ends;
 use super::{World, address};
 use crate::common::client::Tag;
 use crate::common::network::{Flow, Link, LinkState, Quality};
@@ -20,7 +22,8 @@ pub(super) enum InFlight {
     ToWorker { worker: usize, source: SocketAddr, contents: Vec<u8> },
     ToClient { client: usize, source: SocketAddr, contents: Vec<u8> },
     Handover { worker: usize, from: Peer, frame: Frame },
-    Link { node: NodeId, from: NodeId, bytes: Vec<u8> },
+    Link { ends: Ends, reliability: Reliability, bytes: Bytes },
+    Download { ends: Ends, sent_at: Instant, has_arrived: bool },
 }
 
 impl World {
@@ -56,16 +59,6 @@ impl World {
         self.drain(worker)
     }
 
-    /// Notifies all workers of two nodes that the other node is unreachable, or reachable again.
-    pub(crate) fn cut(&mut self, up: bool) {
-        for at in 0..self.workers.len() {
-            let other = NodeId::new(3 - self.workers[at].node.number());
-            let input = if up { Input::PeerUp(Peer::Node(other)) } else { Input::PeerDown(Peer::Node(other)) };
-            self.workers[at].sfu.handle_input(self.now, input).unwrap();
-            self.drain(at);
-        }
-    }
-
     pub(super) fn deliver(&mut self, parcel: InFlight) {
         match parcel {
             InFlight::ToWorker { worker, source, contents } => {
@@ -82,12 +75,8 @@ impl World {
                 self.workers[worker].sfu.handle_input(self.now, Input::Relay { from, frame }).unwrap();
                 self.drain(worker);
             }
-            InFlight::Link { node, from, bytes } => {
-                assert!(self.frame(node, from, &bytes));
-                if self.capturing {
-                    self.captured.frames.push((from, bytes));
-                }
-            }
+            InFlight::Link { ends, reliability, bytes } => self.receive_from_node(ends, reliability, bytes),
+            InFlight::Download { ends, sent_at, has_arrived } => self.handle_download(ends, sent_at, has_arrived),
         }
     }
 
@@ -168,27 +157,7 @@ impl World {
                 let parcel = InFlight::Handover { worker, from: Peer::Worker(number), frame };
                 self.network.send_surely(self.now, quality, parcel);
             }
-            Peer::Node(other) => {
-                let mut bytes = Vec::new();
-                wire::encode(&frame, &mut bytes);
-                if matches!(frame, Frame::Media { .. }) {
-                    self.link_media_bytes += bytes.len();
-                    self.link_media_frames += 1;
-                }
-                let parcel = InFlight::Link { node: other, from: node, bytes };
-                match frame.reliability() {
-                    Reliability::Datagram => {
-                        let arrives = self.network.send(self.now, self.links, parcel);
-                        if !arrives && let Frame::Media { packet, .. } = frame {
-                            self.link_losses.push((other, packet));
-                        }
-                    }
-                    Reliability::Reliable => {
-                        let in_order = Quality { jitter: Duration::ZERO, ..self.links };
-                        self.network.send_surely(self.now, in_order, parcel);
-                    }
-                }
-            }
+            Peer::Node(other) => self.send_to_node((node, other), &frame),
         }
     }
 }

@@ -1,0 +1,361 @@
+//! One end of the media link between two nodes. All frames between the workers and the peer pass through it.
+//!
+//! ```text
+//!  workers ─┬─ speech, feedback ──────────────────────────┬─▶ peer ─▶ reports ─▶ `rate`
+//!           └─ video, messages ─▶ `queue` ─▶ pacer ─▶ `fec` ┘                       │
+//!                                    ▲                                              │
+//!                                 `tracks`: the layers that fit ◀───────────────────┘
+//! ```
+//!
+//! **Invariants:** speech never waits, and is never dropped. On a path that has shown no limit, nothing waits.
+
+mod fec;
+mod queue;
+mod rate;
+mod samples;
+mod tracks;
+
+use std::collections::VecDeque;
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+
+use self::queue::{Next, Queue};
+use self::rate::Rate;
+use self::samples::Sample;
+use self::tracks::{Notice, Tracks};
+use super::wire::link::{Datagram, Tally, Urgency};
+use super::{Frame, Reliability, wire};
+
+/// The bytes of IP, UDP and QUIC around a datagram.
+pub const OVERHEAD: usize = 60;
+/// The bytes on the link for each byte of video.
+const VIDEO_COST: f64 = 1.09;
+/// The time between two markers: normally, and during a test of the rate.
+const MARKER_INTERVAL: (f64, f64) = (0.04, 0.02);
+/// The time between two allocations of layers, while the link has a limit.
+const TICK: Duration = Duration::from_millis(100);
+/// How much unused time the pacer makes up for, since timers fire late, and how far speech can put video back.
+const PACER_RANGE: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(100));
+const MAX_PADDING: f64 = 1_100.0;
+
+/// An output of a [`Link`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum LinkOutput {
+    /// Send this to the peer.
+    Send(Reliability, Bytes),
+    /// Pass this frame to a worker, as coming from the peer.
+    Deliver(Reliability, Bytes),
+}
+
+/// The state of the direction towards the peer, and counters since the link came up.
+#[derive(Debug, Clone, Copy, Default, PartialEq)]
+pub struct LinkCondition {
+    /// The rate in bit/s; `None` while the link has met no limit.
+    pub estimate: Option<u64>,
+    /// Whether that is the operator's limit.
+    pub is_capped: bool,
+    /// The recent share of packets that were lost, apart from moments of congestion.
+    pub loss: f64,
+    /// The video tracks that are smaller than the peer wants them, and those that are paused.
+    pub reduced_tracks: usize,
+    pub paused_tracks: usize,
+    /// The bytes of video and messages that were not sent.
+    pub dropped_bytes: u64,
+    pub parity_bytes: u64,
+    pub padding_bytes: u64,
+    /// The packets from the peer that parity has restored.
+    pub restored: u64,
+}
+
+/// A state machine like the [`Sfu`](crate::Sfu): after any input, take all outputs, and then ask for the timeout.
+#[derive(Debug)]
+pub struct Link {
+    epoch: Instant,
+    round_trip: Duration,
+    /// The operator's limit in bit/s.
+    cap: Option<f64>,
+    rate: Rate,
+    queue: Queue,
+    tracks: Tracks,
+    encoder: fec::Encoder,
+    decoder: fec::Decoder,
+    /// The time of `sent` is that of the last marker.
+    sent: Tally,
+    received: Tally,
+    /// When the pacer has room again.
+    free_at: Instant,
+    ticked_at: Instant,
+    /// Whether the last allocation has had a limit.
+    is_limited: bool,
+    /// The bytes that have not waited since the last tick, and their average rate in bit/s.
+    immediate: (usize, f64),
+    counters: LinkCondition,
+    outputs: VecDeque<LinkOutput>,
+}
+
+impl Link {
+    #[must_use]
+    pub fn new(now: Instant) -> Self {
+        Self {
+            epoch: now,
+            round_trip: Duration::ZERO,
+            cap: None,
+            rate: Rate::default(),
+            queue: Queue::default(),
+            tracks: Tracks::default(),
+            encoder: fec::Encoder::default(),
+            decoder: fec::Decoder::default(),
+            sent: Tally::default(),
+            received: Tally::default(),
+            free_at: now,
+            ticked_at: now,
+            is_limited: false,
+            immediate: (0, 0.0),
+            counters: LinkCondition::default(),
+            outputs: VecDeque::new(),
+        }
+    }
+
+    /// Sets the round-trip time that the transport has measured.
+    pub const fn set_round_trip(&mut self, round_trip: Duration) {
+        self.round_trip = round_trip;
+    }
+
+    /// Sets the operator's limit in bit/s. Speech can exceed it.
+    pub fn set_cap(&mut self, cap: Option<u64>) {
+        self.cap = cap.map(to_f64);
+    }
+
+    /// Handles an encoded frame from a worker.
+    pub fn handle_outgoing(&mut self, now: Instant, reliability: Reliability, frame: Bytes) {
+        let has_room = self.free_at <= now;
+        let next = match Urgency::of(&frame) {
+            Ok(Urgency::Video(video)) => self.queue.push_video(now, has_room, video, frame),
+            Ok(Urgency::Message(room)) => self.queue.push_message(now, has_room, room, reliability, frame),
+            Ok(Urgency::Immediate) | Err(_) if reliability == Reliability::Reliable => {
+                let frame = rewritten(now, frame, |frame| self.tracks.handle_outgoing(frame));
+                return self.send_immediately(now, reliability, frame);
+            }
+            Ok(Urgency::Immediate) | Err(_) => return self.send_immediately(now, reliability, frame),
+        };
+        if let Some(next) = next {
+            self.send_next(now, next);
+        }
+    }
+
+    /// Handles a datagram or a reliable frame from the peer.
+    pub fn handle_incoming(&mut self, now: Instant, reliability: Reliability, bytes: Bytes) {
+        if reliability == Reliability::Reliable {
+            let frame = rewritten(now, bytes, |frame| self.tracks.handle_incoming(now, frame, &mut self.queue));
+            return self.outputs.push_back(LinkOutput::Deliver(reliability, frame));
+        }
+        let received = Tally { time: self.micros(now), ..self.received };
+        count(&mut self.received, &bytes);
+        let deliver = |frame| LinkOutput::Deliver(reliability, frame);
+        match Datagram::decode(&bytes) {
+            Ok(Datagram::Frame) => self.outputs.push_back(deliver(bytes)),
+            Ok(Datagram::Marker(sent)) => {
+                let report = Bytes::from(Datagram::Report { sent, received }.encode());
+                // A marker beside each report would never end.
+                self.immediate.0 += report.len() + OVERHEAD;
+                self.transmit(now, report);
+            }
+            Ok(Datagram::Report { sent, received }) => {
+                self.rate.handle_sample(self.seconds(now), Sample { sent, received });
+                self.encoder.set_path(self.rate.loss(), self.round_trip);
+            }
+            Ok(Datagram::Protected { place, frame }) => {
+                self.decoder.handle_source(place, bytes.slice_ref(frame));
+                self.outputs.push_back(deliver(bytes.slice_ref(frame)));
+            }
+            Ok(Datagram::Parity { place, sources, parities, shard }) => {
+                let restored = self.decoder.handle_parity(place, sources, parities, shard);
+                self.counters.restored += restored.len() as u64;
+                self.outputs.extend(restored.into_iter().map(deliver));
+            }
+            Ok(Datagram::Padding(_)) | Err(_) => {}
+        }
+    }
+
+    /// Returns the next output. It also does what [`Self::poll_timeout`] has waited for.
+    pub fn poll_output(&mut self, now: Instant) -> Option<LinkOutput> {
+        if self.outputs.is_empty() {
+            self.advance(now);
+        }
+        self.outputs.pop_front()
+    }
+
+    /// When to call [`Self::poll_output`] again.
+    #[must_use]
+    pub fn poll_timeout(&self, now: Instant) -> Option<Instant> {
+        let test_end = self.rate.test().map(|(_, until)| self.epoch + Duration::from_secs_f64(until));
+        let is_pacing = !self.queue.is_empty() || self.rate.is_probing(self.seconds(now));
+        let tick = self.needs_ticks().then_some(self.ticked_at + TICK);
+        let times =
+            [tick, is_pacing.then_some(self.free_at), self.encoder.poll_timeout(), test_end.filter(|at| *at > now)];
+        times.into_iter().flatten().min()
+    }
+
+    #[must_use]
+    pub fn condition(&self) -> LinkCondition {
+        let ([reduced_tracks, paused_tracks], dropped_bytes) = (self.tracks.shed(), self.queue.dropped_bytes());
+        let (rate, loss) = (self.capped(self.rate.estimate()), self.rate.loss());
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
+        let (estimate, is_capped) =
+            (rate.map(|rate| rate as u64), rate.is_some() && rate >= self.cap.or(Some(f64::MAX)));
+        LinkCondition { estimate, is_capped, loss, reduced_tracks, paused_tracks, dropped_bytes, ..self.counters }
+    }
+
+    fn needs_ticks(&self) -> bool {
+        self.is_limited || self.capped(self.rate.pace(0.0)).is_some()
+    }
+
+    fn advance(&mut self, now: Instant) {
+        if self.ticked_at + TICK <= now {
+            self.tick(now);
+        }
+        let time = self.seconds(now);
+        let marked_at = to_f64(self.sent.time) / 1e6;
+        if self.rate.test().is_some_and(|(from, until)| marked_at < from || marked_at < until && until <= time) {
+            self.mark(now);
+        }
+        while self.free_at <= now {
+            if let Some(next) = self.queue.pop(now, self.round_trip) {
+                self.send_next(now, next);
+            } else if let Some(pace) = self.rate.pace(time).filter(|_| self.rate.is_probing(time)) {
+                #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most the maximum")]
+                let length = (pace / 8.0 * MARKER_INTERVAL.1 / 4.0).min(MAX_PADDING) as usize;
+                self.counters.padding_bytes += length as u64;
+                self.send(now, Datagram::Padding(length).encode().into());
+            } else {
+                break;
+            }
+        }
+        self.send_parity(now);
+        while let Some((room, layer)) = self.queue.poll_keyframe_request() {
+            self.notify(Notice::ToWorker(Frame::Keyframe { room, layer }));
+        }
+    }
+
+    /// Measures the speech, and gives the rest of the rate to the video.
+    fn tick(&mut self, now: Instant) {
+        let elapsed = now.saturating_duration_since(std::mem::replace(&mut self.ticked_at, now)).as_secs_f64();
+        let (bytes, average) = &mut self.immediate;
+        *average += (8.0 * to_f64(std::mem::take(bytes)) / elapsed - *average) * elapsed.min(1.0);
+        let immediate = *average;
+        if !self.needs_ticks() {
+            return;
+        }
+        let cost = VIDEO_COST * (1.0 + self.encoder.overhead()) * (1.0 + self.rate.loss());
+        let available = self.capped(self.rate.estimate()).map(|rate| (rate - immediate).max(0.0) / cost);
+        let mut notices = Vec::new();
+        let wanted = self.tracks.allocate(now, available, &mut self.queue, &mut notices);
+        notices.into_iter().for_each(|notice| self.notify(notice));
+        self.is_limited = available.is_some();
+        self.rate.handle_demand(self.seconds(now), immediate + wanted * cost, self.cap.unwrap_or(f64::MAX));
+    }
+
+    fn notify(&mut self, notice: Notice) {
+        self.outputs.push_back(match notice {
+            Notice::ToPeer(frame) => LinkOutput::Send(Reliability::Reliable, encoded(&frame)),
+            Notice::ToWorker(frame) => LinkOutput::Deliver(Reliability::Reliable, encoded(&frame)),
+        });
+    }
+
+    fn send_immediately(&mut self, now: Instant, reliability: Reliability, frame: Bytes) {
+        self.immediate.0 += frame.len() + OVERHEAD;
+        if reliability == Reliability::Reliable {
+            self.pace(now, frame.len());
+            self.outputs.push_back(LinkOutput::Send(reliability, frame));
+        } else {
+            self.send(now, frame);
+        }
+    }
+
+    fn send_next(&mut self, now: Instant, next: Next) {
+        match next {
+            Next::Message(reliability, frame) => self.send_immediately(now, reliability, frame),
+            Next::Video(frame) => {
+                let datagram = self.encoder.protect(now, frame);
+                self.send(now, datagram);
+                self.send_parity(now);
+            }
+        }
+    }
+
+    fn send_parity(&mut self, now: Instant) {
+        for parity in self.encoder.poll_parity(now) {
+            self.counters.parity_bytes += parity.len() as u64;
+            self.send(now, parity);
+        }
+    }
+
+    /// Markers go along with other datagrams, so they cost no packets, and an idle link has none.
+    fn send(&mut self, now: Instant, datagram: Bytes) {
+        let interval = if self.rate.test().is_some() { MARKER_INTERVAL.1 } else { MARKER_INTERVAL.0 };
+        if self.seconds(now) >= to_f64(self.sent.time) / 1e6 + interval {
+            self.mark(now);
+        }
+        self.transmit(now, datagram);
+    }
+
+    fn mark(&mut self, now: Instant) {
+        // Rounded up, so that the marker is not older than the test that it begins or ends.
+        self.sent.time = self.micros(now) + 1;
+        let marker = Bytes::from(Datagram::Marker(self.sent).encode());
+        self.immediate.0 += marker.len() + OVERHEAD;
+        self.transmit(now, marker);
+    }
+
+    fn transmit(&mut self, now: Instant, datagram: Bytes) {
+        count(&mut self.sent, &datagram);
+        self.pace(now, datagram.len());
+        self.outputs.push_back(LinkOutput::Send(Reliability::Datagram, datagram));
+    }
+
+    fn pace(&mut self, now: Instant, bytes: usize) {
+        if let Some(pace) = self.capped(self.rate.pace(self.seconds(now))) {
+            let start = self.free_at.max(now.checked_sub(PACER_RANGE.0).unwrap_or(now));
+            let time = Duration::try_from_secs_f64(8.0 * to_f64(bytes + OVERHEAD) / pace);
+            self.free_at = (start + time.unwrap_or(PACER_RANGE.1)).min(now + PACER_RANGE.1);
+        }
+    }
+
+    fn capped(&self, rate: Option<f64>) -> Option<f64> {
+        rate.into_iter().chain(self.cap).reduce(f64::min)
+    }
+
+    fn seconds(&self, now: Instant) -> f64 {
+        now.saturating_duration_since(self.epoch).as_secs_f64()
+    }
+
+    fn micros(&self, now: Instant) -> u64 {
+        u64::try_from(now.saturating_duration_since(self.epoch).as_micros()).unwrap_or(u64::MAX)
+    }
+}
+
+fn count(tally: &mut Tally, datagram: &[u8]) {
+    tally.packets += 1;
+    tally.bytes += (datagram.len() + OVERHEAD) as u64;
+}
+
+/// A frame after `change`, which returns whether it has changed anything.
+fn rewritten(now: Instant, bytes: Bytes, change: impl FnOnce(&mut Frame) -> bool) -> Bytes {
+    let Ok(mut frame) = wire::decode(&bytes, now) else { return bytes };
+    if change(&mut frame) { encoded(&frame) } else { bytes }
+}
+
+fn encoded(frame: &Frame) -> Bytes {
+    let mut bytes = Vec::new();
+    wire::encode(frame, &mut bytes);
+    bytes.into()
+}
+
+fn to_f64(number: impl TryInto<u64>) -> f64 {
+    #[expect(clippy::cast_precision_loss, reason = "times and counters have 48 bits")]
+    number.try_into().map_or(f64::MAX, |number| number as f64)
+}
+
+#[cfg(test)]
+mod tests;
