@@ -55,9 +55,11 @@ async function run({ before, load: generator, meetings, kbps, out, profiles, 'no
   const binaries = { west: resolve(before ?? binary), east: binary };
   const versions = Object.fromEntries(ZONES.map((zone) => [zone, execFileSync(binaries[zone], ['--version'], { encoding: 'utf8' }).trim()]));
   const zones = await startZones(binaries);
-  const pages = isWithoutBrowser ? [] : await startBrowsers(zones, FOLDER);
-  const load = await startLoad(resolve(generator ?? binary), zones, { meetings, kbps });
-  const observer = new Observer({ zones, load, pages, patienceS: PATIENCE_S });
+  const startMeetings = async () => ({
+    browsers: isWithoutBrowser ? undefined : await startBrowsers(zones, FOLDER),
+    load: await startLoad(resolve(generator ?? binary), zones, { meetings, kbps }),
+  });
+  const observer = new Observer({ zones, startMeetings, patienceS: PATIENCE_S });
   if (!(await observer.measureNeed())) console.log('not all cameras have reached their largest layer, so the rates are too low');
   const { need } = observer;
   for (const zone of ZONES) {

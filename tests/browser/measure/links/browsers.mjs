@@ -11,7 +11,7 @@ import { ZONES } from './zones.mjs';
 
 const TICK_MS = 1000;
 
-/** `cache` is a folder for the clips. Returns for each page a function that watches it for some seconds. */
+/** `cache` is a folder for the clips. `pages` has for each page a function that watches it for some seconds. */
 export async function startBrowsers({ origins, hosts }, cache) {
   const flags = ['--no-proxy-server', `--unsafely-treat-insecure-origin-as-secure=${origins}`, ...clipFlags(cache)];
   const browser = await launch(flags, ['WebRtcHideLocalIpsWithMdns'], hosts.clients.chromium);
@@ -23,10 +23,11 @@ export async function startBrowsers({ origins, hosts }, cache) {
     await smallCamera(page);
     for (const script of [trackConnections, stopDrawing]) await page.addInitScript(script);
   };
-  return Promise.all(ZONES.map(async (zone, index) => {
+  const pages = await Promise.all(ZONES.map(async (zone, index) => {
     const page = await join(await visit(browser, `${origins[index]}/m/${id}`, { prepare }), zone);
     return (seconds) => watch(page, zone, seconds);
   }));
+  return { pages, stop: () => browser.close() };
 }
 
 async function watch(page, zone, seconds) {

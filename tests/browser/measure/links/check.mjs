@@ -16,8 +16,8 @@ let zones, observer;
 
 before(async () => {
   zones = await startZones({ west: BINARY, east: BINARY });
-  const load = await startLoad(process.env.LOAD_BIN ?? BINARY, zones, { meetings: 2, kbps: 2000 });
-  observer = new Observer({ zones, load, patienceS: PATIENCE_S });
+  const startMeetings = async () => ({ load: await startLoad(process.env.LOAD_BIN ?? BINARY, zones, { meetings: 2, kbps: 2000 }) });
+  observer = new Observer({ zones, startMeetings, patienceS: PATIENCE_S });
   assert.ok(await observer.measureNeed(), 'the cameras do not reach their largest layer on a clean link');
 });
 
@@ -31,6 +31,7 @@ async function survives(t, name) {
   assert.ok(speech_lost_pct < 10, `${speech_lost_pct} % of the speech is lost`);
   assert.ok(speech_p95_ms < 1000, `speech is ${speech_p95_ms} ms late`);
   assert.deepEqual({ elections, failovers, probations }, { elections: 0, failovers: 0, probations: 0 });
+  assert.ok(!figures.flags.includes('moved'), 'the meetings do not span both zones');
   assert.deepEqual(zones.nodes.flatMap((node) => errorLines(node.log())), []);
   return figures;
 }

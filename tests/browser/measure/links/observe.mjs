@@ -23,21 +23,24 @@ const [MAX_CPU_PCT, MAX_LATE_PCT] = [85, 1];
 
 export class Observer {
   #zones;
-  #load;
-  #pages;
+  #startMeetings;
+  #meetings;
+  /** After a failover, a meeting may be in one zone only. */
+  #haveMoved = false;
   #patienceS;
   #site;
   /** The traffic on a clean link. */
   need;
 
-  /** `patienceS` limits the wait for full video before each measurement. */
-  constructor({ zones, load, pages = [], patienceS }) {
-    [this.#zones, this.#load, this.#pages, this.#patienceS] = [zones, load, pages, patienceS];
+  /** `startMeetings` returns a `load`, and optionally `browsers`. `patienceS` limits each wait for full video. */
+  constructor({ zones, startMeetings, patienceS }) {
+    [this.#zones, this.#startMeetings, this.#patienceS] = [zones, startMeetings, patienceS];
   }
 
-  /** Measures the rate that the meetings need. Returns whether they had full video. */
+  /** Starts the meetings, and measures the rate that they need. Returns whether they had full video. */
   async measureNeed() {
     await this.#restore(DEFAULTS);
+    this.#meetings = await this.#startMeetings();
     const isWarm = (await this.untilFullVideo()) < Infinity;
     this.need = (await this.#watch(NEED_S)).traffic;
     return isWarm;
@@ -52,6 +55,7 @@ export class Observer {
   /** Returns the figures of one profile. They cover the change, except that speech gaps and faults also cover the return. */
   async observe({ profile, settings }) {
     const { seconds, skip_s, rtt_ms, grow_ms, tcp, after_s } = settings;
+    if (this.#haveMoved) await this.#restartMeetings();
     await this.#restore(settings);
     const isWarm = (await this.untilFullVideo()) < Infinity;
     if (tcp) this.#site ??= await startSite(this.#zones.hosts[ZONES[1]], []);
@@ -70,7 +74,13 @@ export class Observer {
     const received = (end) => receivedFigures(samples[0], end, (rtt_ms + grow_ms) / 2);
     const worstPage = (name) => [`browser_${name}`, Math.max(...pages.map((page) => page[name]))];
     const { failovers, ...others } = await faults(profile.replaceAll(/\W/gu, '-'));
-    const doubts = { cold: !isWarm, busy: usage.cpu_pct > MAX_CPU_PCT || ZONES.some((zone) => now[zone].late_pct > MAX_LATE_PCT) };
+    const moves = failovers + sum(pages, (page) => page.has_moved);
+    const doubts = {
+      cold: !isWarm,
+      busy: usage.cpu_pct > MAX_CPU_PCT || ZONES.some((zone) => now[zone].late_pct > MAX_LATE_PCT),
+      moved: moves > 0 || 2 * sum(last.people, ({ zone }) => zone === ZONES[0]) !== last.people.length,
+    };
+    this.#haveMoved = doubts.moved;
     return {
       ...received(samples.at(-1)),
       speech_gap_ms: received(last).speech_gap_ms,
@@ -78,13 +88,22 @@ export class Observer {
       ...(after_s > 0 && { adapted_s: secondsUntil(all, (sample) => isSmooth(all[0], sample), ADAPTED_MS), back_s }),
       ...(pages.length > 0 && Object.fromEntries(['concealed_pct', 'missing_pct', 'frozen_pct'].map(worstPage))),
       ...others,
-      failovers: failovers + sum(pages, (page) => page.has_moved),
+      failovers: moves,
       ...usage,
       flags: Object.keys(doubts).filter((name) => doubts[name]),
       traffic: now,
       pages,
       timeline: timeline(all),
     };
+  }
+
+  async #restartMeetings() {
+    await Promise.all([this.#meetings.load.stop(), this.#meetings.browsers?.stop()]);
+    this.#meetings = await this.#startMeetings();
+  }
+
+  #load(command) {
+    return this.#meetings.load.sample(command);
   }
 
   #restore(settings) {
@@ -110,7 +129,7 @@ export class Observer {
       return { ...sample, counters };
     };
     const sampleLoad = async () => [await withCounters('measure'), ...(await this.#sample(seconds)), await withCounters()];
-    const [samples, ...pages] = await Promise.all([sampleLoad(), ...this.#pages.map((watch) => watch(seconds))]);
+    const [samples, ...pages] = await Promise.all([sampleLoad(), ...(this.#meetings.browsers?.pages ?? []).map((watch) => watch(seconds))]);
     return { samples, pages, traffic: traffic(samples[0], samples.at(-1), pages) };
   }
 
@@ -133,7 +152,7 @@ export class Observer {
       clearInterval(timer);
       healths.push(await this.#zones.health(name));
       return {
-        elections: healths.at(-1).term - healths[0].term,
+        elections: Math.max(0, healths.at(-1).elections - healths[0].elections),
         failovers: (await moves()) - movesBefore,
         probations: new Set(healths.flatMap(({ onProbation }) => onProbation)).size,
       };

@@ -11,8 +11,9 @@ import { startSwitch } from '../../lib/switch.mjs';
 const TOWARDS = { west: ['east', 'west'], east: ['west', 'east'] };
 export const ZONES = Object.keys(TOWARDS);
 
-/** The first node leads and is alone in its zone, so that the others elect a new leader if they stop hearing from it. */
+/** The first node is alone in its zone. It leads for half a minute, and then hands over to the zone with the majority. */
 const NODES = [['west', 4500], ['east', 4500], ['east', 4600]];
+const HANDOVER = /transfers leadership .* transfer=Offered/gu;
 
 /** `binaries` has the binary of each zone. */
 export async function startZones(binaries) {
@@ -34,13 +35,14 @@ export async function startZones(binaries) {
       const all = await network.counters();
       return Object.fromEntries(ZONES.map((zone) => [zone, all[TOWARDS[zone].join('>')]]));
     },
-    /** The highest Raft term, and the nodes that are on probation. With a `name`, the metrics are saved. */
+    /** The elections other than handovers, and the nodes that are on probation. With a `name`, the metrics are saved. */
     async health(name) {
       const texts = await Promise.all(nodes.map(async ({ origin }) => (await fetch(`${origin}/metrics`)).text()));
       if (name) nodes.forEach(({ zone, id }, index) => saveLog(`metrics-${name}-${zone}-${id}`, texts[index]));
       const values = (metric) => texts.map((text) => Number(new RegExp(`^${metric}(?:\\{.*\\})? (\\S+)$`, 'mu').exec(text)[1]));
       const probations = values('plenary_node_on_probation');
-      return { term: Math.max(...values('plenary_raft_term')), onProbation: nodes.filter((_, index) => probations[index] > 0) };
+      const handovers = nodes.flatMap((node) => node.log().match(HANDOVER) ?? []).length;
+      return { elections: Math.max(...values('plenary_raft_term')) - handovers, onProbation: nodes.filter((_, index) => probations[index] > 0) };
     },
   };
 }
