@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, anyhow, ensure};
 use clap::Args;
 use plenary_participant::load::{Limit, Limits, Person, Plan, Spread, Summary};
-use plenary_participant::{Layers, TemporalLayers, Trace, Video, use_tls_settings};
+use plenary_participant::{Layers, TemporalLayers, Video, use_tls_settings};
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -72,8 +72,8 @@ pub(super) struct Load {
     /// Bit rate of each video, in kbit/s.
     #[arg(long, default_value_t = 600, value_parser = clap::value_parser!(u32).range(50..=20_000))]
     kbps: u32,
-    /// Send cameras of 720p in three simulcast layers with varying frame sizes, as browsers do. --kbps is the bit rate
-    /// of the largest layer.
+    /// Send cameras of 720p in three simulcast layers, which follow bitrate limits as browsers do. --kbps is the
+    /// bit rate of the largest layer.
     #[arg(long, conflicts_with_all = ["decodable", "recording_consent"])]
     simulcast: bool,
     /// Frame rate of each camera.
@@ -255,7 +255,6 @@ impl Load {
         Video {
             width: 1280,
             height: 720,
-            trace: Trace::LogNormal { seed: 1 },
             layers: Layers::Three,
             temporal_layers: TemporalLayers::Three,
             heeds_limits: true,

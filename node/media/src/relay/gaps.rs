@@ -12,8 +12,8 @@ use super::Frame;
 const REORDER_DELAY: Duration = Duration::from_millis(10);
 /// How much longer than a round trip a retransmission may take before the packet is requested again.
 const RETRY_MARGIN: Duration = Duration::from_millis(30);
-/// The maximum number of NACKs per packet.
-const MAX_NACKS: u8 = 6;
+/// The maximum number of NACKs for a packet: while the following frames depend on it, and once a keyframe has followed.
+const MAX_NACKS: (u8, u8) = (10, 3);
 /// A missing packet that arrives later than this is dropped like a duplicate.
 const MAX_WAIT: Duration = Duration::from_secs(1);
 /// The largest sequence number gap that counts as packet loss. A larger gap means that the sender restarted.
@@ -29,6 +29,12 @@ struct Missing {
     nacks: u8,
     /// False for a packet before the first one, which may never have been sent to this node.
     is_requested: bool,
+}
+
+impl Missing {
+    const fn needs_nack(self, is_before_keyframe: bool) -> bool {
+        self.is_requested && self.nacks < if is_before_keyframe { MAX_NACKS.1 } else { MAX_NACKS.0 }
+    }
 }
 
 /// How an arriving packet is classified.
@@ -98,10 +104,7 @@ impl Gaps {
     pub fn poll_nack(&mut self, now: Instant, round_trip: Duration) -> Vec<u64> {
         let mut due = Vec::new();
         for (sequence, missing) in &mut self.missing {
-            if missing.is_requested
-                && missing.nacks < MAX_NACKS
-                && missing.nack_at <= now
-                && due.len() < Frame::MAX_NACKED
+            if missing.needs_nack(*sequence < self.keyframe) && missing.nack_at <= now && due.len() < Frame::MAX_NACKED
             {
                 missing.nacks += 1;
                 missing.nack_at = now + round_trip + RETRY_MARGIN;
@@ -119,9 +122,11 @@ impl Gaps {
     /// When [`Gaps::expire`] and [`Gaps::poll_nack`] have to be called next.
     #[must_use]
     pub fn poll_timeout(&self) -> Option<Instant> {
-        let due =
-            |missing: &Missing| if missing.nacks < MAX_NACKS { missing.nack_at } else { missing.since + MAX_WAIT };
-        self.missing.values().filter(|missing| missing.is_requested).map(due).min()
+        let due = |(sequence, missing): (&u64, &Missing)| {
+            let needs_nack = missing.needs_nack(*sequence < self.keyframe);
+            missing.is_requested.then(|| if needs_nack { missing.nack_at } else { missing.since + MAX_WAIT })
+        };
+        self.missing.iter().filter_map(due).min()
     }
 }
 

@@ -7,12 +7,14 @@
 //!                                 `tracks`: the layers that fit ◀───────────────────┘
 //! ```
 //!
-//! **Invariants:** speech never waits, and is never dropped. On a path that has shown no limit, nothing waits.
+//! **Invariants:** speech never waits, and only its copies are ever dropped. On a path that has shown no limit, nothing waits, unless
+//! the peer's reports are overdue (`silence`).
 
 mod fec;
 mod queue;
 mod rate;
 mod samples;
+mod silence;
 mod tracks;
 
 use std::collections::VecDeque;
@@ -23,6 +25,7 @@ use bytes::Bytes;
 use self::queue::{Next, Queue};
 use self::rate::Rate;
 use self::samples::Sample;
+use self::silence::Silence;
 use self::tracks::{Notice, Tracks};
 use super::wire::link::{Datagram, Tally, Urgency};
 use super::{Frame, Reliability, wire};
@@ -32,7 +35,9 @@ pub const OVERHEAD: usize = 60;
 /// The bytes on the link for each byte of video.
 const VIDEO_COST: f64 = 1.09;
 /// The time between two markers: normally, and during a test of the rate.
-const MARKER_INTERVAL: (f64, f64) = (0.04, 0.02);
+const MARKER_INTERVAL: (Duration, Duration) = (Duration::from_millis(40), Duration::from_millis(20));
+/// A time without arrivals that a path in use has only if it is interrupted.
+const OUTAGE: Duration = Duration::from_millis(90);
 /// The time between two allocations of layers, while the link has a limit.
 const TICK: Duration = Duration::from_millis(100);
 /// How much unused time the pacer makes up for, since timers fire late, and how far speech can put video back.
@@ -80,9 +85,12 @@ pub struct Link {
     tracks: Tracks,
     encoder: fec::Encoder,
     decoder: fec::Decoder,
-    /// The time of `sent` is that of the last marker.
+    silence: Silence,
     sent: Tally,
+    marked_at: Option<Instant>,
     received: Tally,
+    /// When the last datagram arrived, and how many outages there have been.
+    arrivals: (Instant, u16),
     /// When the pacer has room again.
     free_at: Instant,
     ticked_at: Instant,
@@ -106,8 +114,11 @@ impl Link {
             tracks: Tracks::default(),
             encoder: fec::Encoder::default(),
             decoder: fec::Decoder::default(),
+            silence: Silence::default(),
             sent: Tally::default(),
+            marked_at: None,
             received: Tally::default(),
+            arrivals: (now, 0),
             free_at: now,
             ticked_at: now,
             is_limited: false,
@@ -129,15 +140,23 @@ impl Link {
 
     /// Handles an encoded frame from a worker.
     pub fn handle_outgoing(&mut self, now: Instant, reliability: Reliability, frame: Bytes) {
-        let has_room = self.free_at <= now;
+        let has_room = self.has_room(now);
         let next = match Urgency::of(&frame) {
             Ok(Urgency::Video(video)) => self.queue.push_video(now, has_room, video, frame),
             Ok(Urgency::Message(room)) => self.queue.push_message(now, has_room, room, reliability, frame),
-            Ok(Urgency::Immediate) | Err(_) if reliability == Reliability::Reliable => {
+            Ok(Urgency::Speech { handle, sequence })
+                if self.needs_ticks() && self.queue.is_repeated(handle, sequence) && self.is_overrun(now) =>
+            {
+                None
+            }
+            Ok(Urgency::Nack) if self.is_overrun(now) => None,
+            Ok(Urgency::Control) | Err(_) if reliability == Reliability::Reliable => {
                 let frame = rewritten(now, frame, |frame| self.tracks.handle_outgoing(frame));
                 return self.send_immediately(now, reliability, frame);
             }
-            Ok(Urgency::Immediate) | Err(_) => return self.send_immediately(now, reliability, frame),
+            Ok(Urgency::Control | Urgency::Speech { .. } | Urgency::Nack) | Err(_) => {
+                return self.send_immediately(now, reliability, frame);
+            }
         };
         if let Some(next) = next {
             self.send_next(now, next);
@@ -150,20 +169,24 @@ impl Link {
             let frame = rewritten(now, bytes, |frame| self.tracks.handle_incoming(now, frame, &mut self.queue));
             return self.outputs.push_back(LinkOutput::Deliver(reliability, frame));
         }
-        let received = Tally { time: self.micros(now), ..self.received };
+        let (received, (arrived_at, outages)) = (self.received, self.arrivals);
         count(&mut self.received, &bytes);
+        // Datagrams come in batches.
+        if arrived_at != now {
+            self.arrivals = (now, outages.wrapping_add((now - arrived_at > OUTAGE).into()));
+        }
         let deliver = |frame| LinkOutput::Deliver(reliability, frame);
         match Datagram::decode(&bytes) {
             Ok(Datagram::Frame) => self.outputs.push_back(deliver(bytes)),
             Ok(Datagram::Marker(sent)) => {
-                let report = Bytes::from(Datagram::Report { sent, received }.encode());
+                let received = Tally { time: self.micros(now), ..received };
+                let report = Bytes::from(Datagram::Report { sent, received, outages: self.arrivals.1 }.encode());
                 // A marker beside each report would never end.
                 self.immediate.0 += report.len() + OVERHEAD;
                 self.transmit(now, report);
             }
-            Ok(Datagram::Report { sent, received }) => {
-                self.rate.handle_sample(self.seconds(now), Sample { sent, received });
-                self.encoder.set_path(self.rate.loss(), self.round_trip);
+            Ok(Datagram::Report { sent, received, outages }) => {
+                self.handle_report(now, Sample { sent, received, outages })
             }
             Ok(Datagram::Protected { place, frame }) => {
                 self.decoder.handle_source(place, bytes.slice_ref(frame));
@@ -190,10 +213,10 @@ impl Link {
     #[must_use]
     pub fn poll_timeout(&self, now: Instant) -> Option<Instant> {
         let test_end = self.rate.test().map(|(_, until)| self.epoch + Duration::from_secs_f64(until));
-        let is_pacing = !self.queue.is_empty() || self.rate.is_probing(self.seconds(now));
+        let is_pacing = !self.queue.is_empty() || self.probe_rate(now).is_some();
         let tick = self.needs_ticks().then_some(self.ticked_at + TICK);
-        let times =
-            [tick, is_pacing.then_some(self.free_at), self.encoder.poll_timeout(), test_end.filter(|at| *at > now)];
+        let next = if self.silence.has_begun(now) { self.marker_due() } else { Some(self.free_at) };
+        let times = [tick, next.filter(|_| is_pacing), self.encoder.poll_timeout(), test_end.filter(|at| *at > now)];
         times.into_iter().flatten().min()
     }
 
@@ -207,25 +230,58 @@ impl Link {
         LinkCondition { estimate, is_capped, loss, reduced_tracks, paused_tracks, dropped_bytes, ..self.counters }
     }
 
+    fn handle_report(&mut self, now: Instant, sample: Sample) {
+        let (ends_silence, marked_at) =
+            (self.silence.has_begun(now), self.epoch + Duration::from_micros(sample.sent.time));
+        self.silence.handle_report(now, marked_at);
+        self.rate.handle_sample(self.seconds(now), sample, ends_silence);
+        self.encoder.set_path(self.rate.loss(), self.round_trip);
+        // One of the nodes has only stalled. Recordings would rather have its frames late than never.
+        if ends_silence && !self.needs_ticks() {
+            self.queue.renew(now);
+        }
+    }
+
+    fn has_room(&self, now: Instant) -> bool {
+        self.free_at <= now && !self.silence.has_begun(now)
+    }
+
+    /// Whether what never waits is more than the link carries. Copies and repairs would then displace speech.
+    fn is_overrun(&self, now: Instant) -> bool {
+        self.free_at > now + PACER_RANGE.1 / 4 && self.rate.has_queue()
+    }
+
+    /// `None` before the first marker.
+    fn marker_due(&self) -> Option<Instant> {
+        self.marked_at.map(|at| at + if self.rate.test().is_some() { MARKER_INTERVAL.1 } else { MARKER_INTERVAL.0 })
+    }
+
     fn needs_ticks(&self) -> bool {
-        self.is_limited || self.capped(self.rate.pace(0.0)).is_some()
+        self.is_limited || self.cap.is_some() || self.rate.has_pace()
+    }
+
+    /// The rate that padding has to make up.
+    fn probe_rate(&self, now: Instant) -> Option<f64> {
+        self.rate.probe().filter(|(_, until)| self.seconds(now) < *until).map(|(rate, _)| rate)
     }
 
     fn advance(&mut self, now: Instant) {
         if self.ticked_at + TICK <= now {
             self.tick(now);
         }
-        let time = self.seconds(now);
-        let marked_at = to_f64(self.sent.time) / 1e6;
-        if self.rate.test().is_some_and(|(from, until)| marked_at < from || marked_at < until && until <= time) {
+        let is_due = self.rate.test().is_some_and(|(from, until)| {
+            let marked_at = to_f64(self.sent.time) / 1e6;
+            marked_at < from || marked_at < until && until <= self.seconds(now)
+        });
+        if is_due || self.silence.has_begun(now) && self.marker_due() <= Some(now) {
             self.mark(now);
         }
-        while self.free_at <= now {
+        while self.has_room(now) {
             if let Some(next) = self.queue.pop(now, self.round_trip) {
                 self.send_next(now, next);
-            } else if let Some(pace) = self.rate.pace(time).filter(|_| self.rate.is_probing(time)) {
+            } else if let Some(pace) = self.probe_rate(now) {
                 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most the maximum")]
-                let length = (pace / 8.0 * MARKER_INTERVAL.1 / 4.0).min(MAX_PADDING) as usize;
+                let length = (pace / 8.0 * MARKER_INTERVAL.1.as_secs_f64() / 4.0).min(MAX_PADDING) as usize;
                 self.counters.padding_bytes += length as u64;
                 self.send(now, Datagram::Padding(length).encode().into());
             } else {
@@ -293,8 +349,7 @@ impl Link {
 
     /// Markers go along with other datagrams, so they cost no packets, and an idle link has none.
     fn send(&mut self, now: Instant, datagram: Bytes) {
-        let interval = if self.rate.test().is_some() { MARKER_INTERVAL.1 } else { MARKER_INTERVAL.0 };
-        if self.seconds(now) >= to_f64(self.sent.time) / 1e6 + interval {
+        if self.marker_due() <= Some(now) {
             self.mark(now);
         }
         self.transmit(now, datagram);
@@ -302,7 +357,8 @@ impl Link {
 
     fn mark(&mut self, now: Instant) {
         // Rounded up, so that the marker is not older than the test that it begins or ends.
-        self.sent.time = self.micros(now) + 1;
+        (self.sent.time, self.marked_at) = (self.micros(now) + 1, Some(now));
+        self.silence.handle_marker(now);
         let marker = Bytes::from(Datagram::Marker(self.sent).encode());
         self.immediate.0 += marker.len() + OVERHEAD;
         self.transmit(now, marker);
@@ -315,7 +371,9 @@ impl Link {
     }
 
     fn pace(&mut self, now: Instant, bytes: usize) {
-        if let Some(pace) = self.capped(self.rate.pace(self.seconds(now))) {
+        if self.needs_ticks()
+            && let Some(pace) = self.capped(self.rate.pace(self.seconds(now)))
+        {
             let start = self.free_at.max(now.checked_sub(PACER_RANGE.0).unwrap_or(now));
             let time = Duration::try_from_secs_f64(8.0 * to_f64(bytes + OVERHEAD) / pace);
             self.free_at = (start + time.unwrap_or(PACER_RANGE.1)).min(now + PACER_RANGE.1);

@@ -177,6 +177,41 @@ fn at_a_tenth_of_the_rate_video_pauses_and_speech_goes_on() {
 }
 
 #[test]
+fn a_flood_that_swallows_the_reports_ends_before_raft_notices() {
+    for seed in 20..26 {
+        let mut calls = Calls::new(seed, ms(40));
+        calls.world.link(2, 1).is_mirrored = true;
+        calls.world.link(1, 2).bottleneck.counts_packets = true;
+        let rate = calls.narrow(0.1, ms(100));
+        // The failure detector probes every 50 ms, and gives up on a leader after 250 ms and a round trip.
+        let mut failures = 0;
+        for _ in 0..60 {
+            let is_answered = [20, 30].map(|time| {
+                calls.world.run(ms(time));
+                let now = calls.world.now;
+                calls.world.link(1, 2).bottleneck.admit(now, 100)
+            }) == [true; 2];
+            failures = if is_answered { 0 } else { failures + 1 };
+            assert!(failures <= 5, "seed {seed}");
+        }
+        assert_below("estimate", calls.condition().estimate.unwrap() as f64, rate * 1.1);
+    }
+}
+
+#[test]
+fn a_short_outage_sets_no_limit() {
+    let mut calls = Calls::new(14, ms(40));
+    for outage in [150, 300] {
+        calls.world.links.loss = 100;
+        calls.world.run(ms(outage));
+        calls.world.links.loss = 0;
+        calls.run(secs(3));
+        assert_eq!(calls.condition().estimate, None, "after {outage} ms");
+    }
+    assert_below("missing", 1.0 - calls.run(secs(1)).useful / calls.needed, 0.15);
+}
+
+#[test]
 fn a_path_that_drops_without_queueing_is_not_flooded() {
     for (seed, queue, is_policer) in [(5, 10, false), (6, 50, true)] {
         let mut calls = Calls::new(seed, ms(40));

@@ -147,6 +147,11 @@ impl Queue {
         None
     }
 
+    /// Records a packet of speech, and returns whether it has passed before.
+    pub(super) fn is_repeated(&mut self, handle: u32, sequence: u64) -> bool {
+        self.flows.by_handle.get_mut(&handle).is_some_and(|flow| !flow.seen.insert(sequence))
+    }
+
     /// Like [`Self::push_video`].
     pub(super) fn push_message(
         &mut self,
@@ -188,6 +193,11 @@ impl Queue {
                 self.rooms.remove(&self.turns.pop_front()?);
             }
         }
+    }
+
+    /// Treats all frames as if they had just arrived.
+    pub(super) fn renew(&mut self, now: Instant) {
+        self.rooms.values_mut().flat_map(|queue| &mut queue.classes).flatten().for_each(|waiting| waiting.since = now);
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -28,6 +28,8 @@ const QUEUE: f64 = 0.025;
 const DRAIN: (f64, f64) = (0.1, 0.06);
 /// A path that delivers less than this share of what is sent is overloaded, and needs no test.
 const OVERLOADED: f64 = 0.75;
+/// One that delivers less than this is flooded, and two samples are enough.
+const FLOODED: f64 = 0.6;
 /// Loss is judged in windows of at least this long, with that many packets or that many losses.
 const WINDOW: (f64, f64, f64) = (0.25, 100.0, 10.0);
 /// By how much the loss must exceed the inherent loss, beyond two standard deviations.
@@ -124,9 +126,17 @@ impl Rate {
         }
     }
 
-    /// Whether padding has to make up the pace.
-    pub(super) fn is_probing(&self, now: f64) -> bool {
-        matches!(self.phase, Phase::Probe { until, .. } if now < until)
+    pub(super) fn has_queue(&self) -> bool {
+        self.samples.latest().is_some_and(|latest| self.samples.queue(latest) > QUEUE)
+    }
+
+    pub(super) const fn has_pace(&self) -> bool {
+        self.estimate.is_some() || !matches!(self.phase, Phase::Steady)
+    }
+
+    /// The rate and the end of the current probe.
+    pub(super) const fn probe(&self) -> Option<(f64, f64)> {
+        if let Phase::Probe { rate, until } = self.phase { Some((rate, until)) } else { None }
     }
 
     /// The start and the end of a test, which need markers.
@@ -165,9 +175,18 @@ impl Rate {
         }
     }
 
-    pub(super) fn handle_sample(&mut self, now: f64, sample: Sample) {
+    /// `ends_silence` says that reports were overdue.
+    pub(super) fn handle_sample(&mut self, now: f64, sample: Sample, ends_silence: bool) {
+        let since_last = self.samples.latest().map(|last| Span(last, sample));
         if !self.samples.push(now, sample) {
             return;
+        }
+        // An outage loses everything, whereas a flooded path goes on delivering what it can.
+        let is_flooded = |span: &Span| span.0.outages == span.1.outages && 1.0 - span.loss() < FLOODED;
+        let has_waited = ends_silence || self.has_queue();
+        if let Some(span) = since_last.filter(|span| has_waited && span.lost() >= WINDOW.2 && is_flooded(span)) {
+            self.lower(now, span.delivered_rate(self.inherent_loss) * self.used(now));
+            return self.enter(now, Phase::Steady);
         }
         self.shared_delay =
             if now < self.shared_until { self.shared_delay.max(sample.delay()) } else { sample.delay() };

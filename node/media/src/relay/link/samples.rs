@@ -20,6 +20,7 @@ const BASE_PERIOD: f64 = 15.0;
 pub(super) struct Sample {
     pub(super) sent: Tally,
     pub(super) received: Tally,
+    pub(super) outages: u16,
 }
 
 impl Sample {

@@ -151,7 +151,7 @@ fn parity_restores_a_burst_of_frames_of_any_length() {
 #[test]
 fn arbitrary_datagrams_of_the_link_do_no_harm() {
     let (mut random, mut sender) = (fastrand::Rng::with_seed(1), Sender::narrow());
-    let lengths = [18, 36, 7, 9, 39];
+    let lengths = [18, 38, 7, 9, 39];
     for _ in 0..20_000 {
         let mut datagram = Datagram::Padding(lengths[random.usize(..5)]).encode();
         datagram[1] = random.u8(..6);

@@ -84,6 +84,7 @@ impl Tracks {
                 queue.open(*handle, *room, *layer);
                 track.end_withheld(now, queue);
             }
+            Frame::Pull { room, layer, handle, .. } => queue.open(*handle, *room, *layer),
             Frame::Release { room, layer: LayerId { track: id, layer }, handle } => {
                 queue.close(*handle);
                 let Some(track) = self.by_id.get_mut(&(*room, *id)) else { return false };
@@ -98,8 +99,7 @@ impl Tracks {
                 *budgets = track.limited(*budgets);
                 return track.bits.is_some();
             }
-            Frame::Pull { .. }
-            | Frame::Keyframe { .. }
+            Frame::Keyframe { .. }
             | Frame::Media { .. }
             | Frame::Nack { .. }
             | Frame::Shapes { .. }

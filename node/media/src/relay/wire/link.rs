@@ -4,13 +4,13 @@
 //! ```text
 //! every one  | version·16 + 11 : u8 | type u8 | …
 //! marker     | … | time u48 | packets u48 | bytes u48 |
-//! report     | … | the marker | time u48 | packets u48 | bytes u48 |
+//! report     | … | the marker | time u48 | packets u48 | bytes u48 | outages u16 |
 //! padding    | … | zeros … |
 //! protected  | … | block u16 | index u8 | a media frame … |
 //! parity     | … | block u16 | index u8 | sources u8 | parities u8 | shard … |
 //! ```
 
-use super::{CODEC_SHIFT, FrameError, IS_KEYFRAME, LINK, MEDIA, MESSAGE, Reader, VERSION, put_u48, read_codec};
+use super::{CODEC_SHIFT, FrameError, IS_KEYFRAME, LINK, MEDIA, MESSAGE, NACK, Reader, VERSION, put_u48, read_codec};
 
 const MARKER: u8 = 0;
 const REPORT: u8 = 1;
@@ -39,10 +39,11 @@ pub struct Place {
 pub enum Datagram<'a> {
     /// What has been sent so far.
     Marker(Tally),
-    /// The answer to a marker, with what had arrived before it.
+    /// The answer to a marker, with what had arrived before it, and how often nothing had for a while.
     Report {
         sent: Tally,
         received: Tally,
+        outages: u16,
     },
     /// This many bytes, which only test whether the link has room.
     Padding(usize),
@@ -64,8 +65,12 @@ pub enum Datagram<'a> {
 /// What decides when a frame is sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Urgency {
-    /// Audio and feedback.
-    Immediate,
+    Control,
+    Speech {
+        handle: u32,
+        sequence: u64,
+    },
+    Nack,
     Video(VideoHeader),
     /// A data channel message.
     Message(plenary_model::RoomId),
@@ -117,14 +122,15 @@ impl Urgency {
         match reader.kind()? {
             MEDIA => {
                 let (flags, _) = (reader.u8()?, reader.u8()?);
-                if read_codec(flags >> CODEC_SHIFT)?.is_audio() {
-                    return Ok(Self::Immediate);
-                }
                 let (handle, sequence, rtp_time) = (reader.u32()?, reader.u48()?, reader.u48()?);
+                if read_codec(flags >> CODEC_SHIFT)?.is_audio() {
+                    return Ok(Self::Speech { handle, sequence });
+                }
                 Ok(Self::Video(VideoHeader { handle, sequence, rtp_time, starts_keyframe: flags & IS_KEYFRAME != 0 }))
             }
             MESSAGE => Ok(Self::Message(plenary_model::RoomId::from_uuid(reader.uuid()?))),
-            _ => Ok(Self::Immediate),
+            NACK => Ok(Self::Nack),
+            _ => Ok(Self::Control),
         }
     }
 }
@@ -141,7 +147,7 @@ impl<'a> Datagram<'a> {
         let place = |reader: &mut Reader<'_>| Ok::<_, FrameError>(Place { block: reader.u16()?, index: reader.u8()? });
         let datagram = match reader.u8()? {
             MARKER => Self::Marker(tally(&mut reader)?),
-            REPORT => Self::Report { sent: tally(&mut reader)?, received: tally(&mut reader)? },
+            REPORT => Self::Report { sent: tally(&mut reader)?, received: tally(&mut reader)?, outages: reader.u16()? },
             PADDING => Self::Padding(reader.rest().len()),
             PROTECTED => Self::Protected { place: place(&mut reader)?, frame: reader.rest() },
             PARITY => Self::Parity {
@@ -171,7 +177,9 @@ impl<'a> Datagram<'a> {
         };
         match self {
             Self::Marker(sent) => with_tallies(MARKER, &[sent]),
-            Self::Report { sent, received } => with_tallies(REPORT, &[sent, received]),
+            Self::Report { sent, received, outages } => {
+                [&with_tallies(REPORT, &[sent, received])[..], &outages.to_be_bytes()].concat()
+            }
             Self::Padding(length) => [start(PADDING, None), vec![0; *length]].concat(),
             Self::Protected { place, frame } => [&start(PROTECTED, Some(place))[..], frame].concat(),
             Self::Parity { place, sources, parities, shard } => {

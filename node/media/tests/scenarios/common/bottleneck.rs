@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-/// One direction, with a drop-tail queue that is limited in bytes.
+/// One direction, with a drop-tail queue.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Bottleneck {
     /// In bit/s.
@@ -10,6 +10,8 @@ pub(crate) struct Bottleneck {
     pub(crate) queue: Duration,
     /// Whether the queue is only a token bucket, which delays nothing.
     pub(crate) is_policer: bool,
+    /// Whether a full queue also drops small packets.
+    pub(crate) counts_packets: bool,
     pub(crate) busy_until: Option<Instant>,
 }
 
@@ -23,7 +25,7 @@ impl Bottleneck {
         let Some(rate) = self.rate else { return true };
         let start = self.busy_until.map_or(now, |at| at.max(now));
         let end = start + Duration::from_secs_f64(8.0 * bytes as f64 / rate);
-        let has_room = start == now || end <= now + self.queue;
+        let has_room = start == now || if self.counts_packets { start } else { end } <= now + self.queue;
         if has_room {
             self.busy_until = Some(end);
         }

@@ -21,6 +21,8 @@ pub(crate) type Ends = (NodeId, NodeId);
 pub(crate) struct LinkEnd {
     pub(crate) link: Link,
     pub(crate) bottleneck: Bottleneck,
+    /// Whether the other direction's bottleneck is this one's too, as if both carried the same meetings.
+    pub(crate) is_mirrored: bool,
     pub(crate) download: Option<Download>,
     /// The bytes of all datagrams that it has sent.
     pub(crate) bytes: usize,
@@ -58,6 +60,7 @@ impl World {
         self.link_ends.entry(ends).or_insert_with(|| LinkEnd {
             link: Link::new(now),
             bottleneck: Bottleneck::default(),
+            is_mirrored: false,
             download: None,
             bytes: 0,
             is_old: false,
@@ -115,8 +118,9 @@ impl World {
     fn transmit(&mut self, (from, to): Ends, reliability: Reliability, bytes: Bytes) {
         let (now, links) = (self.now, self.links);
         let parcel = InFlight::Link { ends: (to, from), reliability, bytes: bytes.clone() };
-        let has_room = self.link_end((from, to)).bottleneck.admit(now, bytes.len() + OVERHEAD);
-        let quality = Quality { delay: links.delay + self.link_end((from, to)).bottleneck.wait(now), ..links };
+        let path = if self.link_end((from, to)).is_mirrored { (to, from) } else { (from, to) };
+        let has_room = self.link_end(path).bottleneck.admit(now, bytes.len() + OVERHEAD);
+        let quality = Quality { delay: links.delay + self.link_end(path).bottleneck.wait(now), ..links };
         if reliability == Reliability::Reliable {
             let is_repeated = !has_room || self.network.random() % 100 < links.loss;
             let end = self.link_end((from, to));
