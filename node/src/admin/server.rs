@@ -339,7 +339,8 @@ impl AdminServer {
             unreachable: self.connectivity.unreachable(),
             wrong_clocks: wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect(),
             workers: workers.collect(),
-            links: self.links.stats(),
+            // A zone limit also creates statistics for peers that never had a link.
+            links: self.links.stats().into_iter().filter(|link| link.ups > 0 || self.links.needs(link.peer)).collect(),
         }
     }
 }

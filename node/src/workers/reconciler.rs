@@ -25,6 +25,7 @@ use crate::link::MediaLink;
 
 mod cascade;
 mod events;
+pub(crate) mod hops;
 pub(crate) mod zone_limits;
 
 use cascade::{cascade, linked_nodes};

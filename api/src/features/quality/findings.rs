@@ -3,8 +3,6 @@
 #[cfg(test)]
 pub(super) mod tests;
 
-use std::collections::BTreeMap;
-
 use plenary_directory::model::{
     BadLink, LayerSeconds, MoveCause, NodeId, NodeMove, ParticipantId, QualityPeriod, QualityProblem, Timestamp,
     Traffic,
@@ -32,6 +30,10 @@ const SENDERS_MAX: usize = 3;
 
 /// The number of unexplained freezes in one period from which the relays are suspected.
 const RELAY_FREEZES: u32 = 2;
+
+/// The uplink loss in tenths of a percent from which a sender explains lost speech. It is below the threshold of relay
+/// loss, because it is an average of audio and video over a longer time.
+const SENDER_LOSS_PERMILLE: u32 = 10;
 
 /// The symptom that a finding is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
@@ -104,7 +106,7 @@ pub(super) struct Finding {
     pub(super) link: Option<BadLink>,
 }
 
-/// A link that was bad while it carried a meeting, from the first time to the last.
+/// A link that was bad while it carried a meeting, with no pause longer than [`PAUSE_MS`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct LinkFinding {
     pub(super) link: BadLink,
@@ -229,36 +231,39 @@ pub(super) fn received_findings(
 
 /// The bad links in the periods of all participants.
 pub(super) fn link_findings<'p>(periods: impl Iterator<Item = &'p QualityPeriod>) -> Vec<LinkFinding> {
-    let mut findings = BTreeMap::new();
+    let mut measured = Vec::new();
     for period in periods {
         let (from, to, weight) = (period.from, period.to, period.millis());
-        for link in &period.bad_links {
-            let extend = |known: &mut LinkFinding| {
-                known.link.absorb(link, [known.weight, weight]);
-                (known.from, known.to, known.weight) = (known.from.min(from), known.to.max(to), known.weight + weight);
-            };
-            findings.entry(link.ends()).and_modify(extend).or_insert(LinkFinding { link: *link, from, to, weight });
-        }
+        measured.extend(period.bad_links.iter().map(|link| LinkFinding { link: *link, from, to, weight }));
     }
-    findings.into_values().collect()
+    measured.sort_by_key(|one| (one.link.ends(), one.from));
+    measured.dedup_by(|next, known| {
+        let continues = next.link.ends() == known.link.ends() && next.from.millis_since(known.to) <= PAUSE_MS;
+        if continues {
+            known.link.absorb(&next.link, [known.weight, next.weight]);
+            (known.to, known.weight) = (known.to.max(next.to), known.weight + next.weight);
+        }
+        continues
+    });
+    measured
+}
+
+/// Whether the uplink lost enough for listeners on other nodes to miss speech, even below the sender's threshold.
+pub(super) fn has_lossy_uplink(period: &QualityPeriod) -> bool {
+    period.uplink.loss_permille() >= Some(SENDER_LOSS_PERMILLE)
 }
 
 /// Adds the bad link to the findings about relays. Without one, lost speech that the senders' uplinks explain is
-/// removed, because it never reached a relay.
-pub(super) fn attribute_to_links(
-    findings: &mut Vec<Finding>,
-    links: &[LinkFinding],
-    senders: &[(ParticipantId, &Finding)],
-) {
+/// removed, because it never reached a relay. `lossy` are the senders' periods with a [lossy uplink](has_lossy_uplink).
+pub(super) fn attribute_to_links(findings: &mut Vec<Finding>, links: &[LinkFinding], lossy: &[&QualityPeriod]) {
     for one in findings.iter_mut().filter(|one| one.cause == Cause::Relay) {
         let near = links.iter().filter(|bad| bad.link.to == one.node() && is_near(&one.period, bad.from, bad.to));
         one.link = near.map(|bad| bad.link).max_by_key(|link| link.loss_permille);
     }
     findings.retain(|one| {
-        let lossy = senders.iter().map(|(_, theirs)| theirs).filter(|theirs| {
-            theirs.symptom == Symptom::UplinkLoss && is_near(&one.period, theirs.period.from, theirs.period.to)
-        });
-        let is_unexplained = || 2 * lossy.map(|theirs| theirs.millis).sum::<u64>() < one.millis;
+        let near =
+            lossy.iter().filter(|theirs| theirs.node != one.node() && is_near(&one.period, theirs.from, theirs.to));
+        let is_unexplained = || 2 * near.map(|theirs| theirs.millis()).sum::<u64>() < one.millis;
         one.symptom != Symptom::RelayLoss || one.link.is_some() || is_unexplained()
     });
 }

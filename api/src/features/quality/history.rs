@@ -6,7 +6,7 @@ use plenary_calendar::zone::Zone;
 use plenary_directory::model::{BadLink, Meeting, NodeMove, Participant, ParticipantId, QualityPeriod, Timestamp};
 use plenary_directory::state::{State, Stay, append_period};
 
-use super::findings::{self, Finding, LinkFinding, Rating};
+use super::findings::{self, Finding, LinkFinding, Rating, Symptom, has_lossy_uplink};
 use super::view::{FindingView, MoveView, PeriodView, QualityHistory, QualitySummary, Totals};
 use super::words::{Wording, advice};
 
@@ -14,7 +14,7 @@ use super::words::{Wording, advice};
 #[derive(Debug)]
 pub struct MeetingQuality<'s> {
     people: BTreeMap<ParticipantId, Person<'s>>,
-    /// The participants with findings that affect others, and the rooms that they were in.
+    /// The participants with a lossy uplink or findings that affect others, and the rooms that they were in.
     senders: Vec<(ParticipantId, Vec<Stay>)>,
     links: Vec<LinkFinding>,
     state: &'s State,
@@ -85,7 +85,9 @@ impl<'s> MeetingQuality<'s> {
             let own_findings = findings::own_findings(&periods, may_continue);
             people.insert(record.id, Person { record, is_present, periods, moves, own_findings });
         }
-        let senders = people.values().filter(|one| one.own_findings.iter().any(Finding::affects_others));
+        let senders = people.values().filter(|one| {
+            one.own_findings.iter().any(Finding::affects_others) || one.periods.iter().any(has_lossy_uplink)
+        });
         let senders = senders.map(|one| (one.record.id, state.stays_of(one.record))).collect();
         let zone = zone.or_else(|| Zone::named(&meeting.recurrence.as_ref()?.timezone)).unwrap_or(Zone::UTC);
         let links = findings::link_findings(people.values().flat_map(|one| &one.periods));
@@ -128,14 +130,19 @@ impl<'s> MeetingQuality<'s> {
     /// All findings of a participant, the most important first.
     fn findings(&self, one: &Person<'_>) -> Vec<Finding> {
         let stays = self.state.stays_of(one.record);
-        let mut senders = Vec::new();
+        let misses_speech = one.own_findings.iter().any(|finding| finding.symptom == Symptom::RelayLoss);
+        let (mut senders, mut lossy) = (Vec::new(), Vec::new());
         for (id, theirs) in self.senders.iter().filter(|(id, _)| *id != one.record.id) {
             let affects = |finding: &&Finding| finding.affects_others() && shared_room(&stays, theirs, &finding.period);
             senders.extend(self.people[id].own_findings.iter().filter(affects).map(|finding| (*id, finding)));
+            if misses_speech {
+                let periods = self.people[id].periods.iter();
+                lossy.extend(periods.filter(|period| has_lossy_uplink(period) && shared_room(&stays, theirs, period)));
+            }
         }
         let mut all = one.own_findings.clone();
         all.extend(findings::received_findings(&one.periods, one.is_present, &senders));
-        findings::attribute_to_links(&mut all, &self.links, &senders);
+        findings::attribute_to_links(&mut all, &self.links, &lossy);
         findings::sort(&mut all);
         all
     }

@@ -42,6 +42,10 @@ const OUTAGE: Duration = Duration::from_millis(90);
 const TICK: Duration = Duration::from_millis(100);
 /// How much unused time the pacer makes up for, since timers fire late, and how far speech can put video back.
 const PACER_RANGE: (Duration, Duration) = (Duration::from_millis(4), Duration::from_millis(100));
+/// Probes keep to the operator's limit, so an estimate of this share of it counts as reaching it.
+const NEAR_CAP: f64 = 0.9;
+/// For how long frames are kept for a peer that does not report.
+const LONGEST_STALL: Duration = Duration::from_secs(1);
 const MAX_PADDING: f64 = 1_100.0;
 
 /// An output of a [`Link`].
@@ -60,17 +64,12 @@ pub struct LinkCondition {
     pub estimate: Option<u64>,
     /// Whether that is the operator's limit.
     pub is_capped: bool,
-    /// The recent share of packets that were lost, apart from moments of congestion.
-    pub loss: f64,
     /// The video tracks that are smaller than the peer wants them, and those that are paused.
     pub reduced_tracks: usize,
     pub paused_tracks: usize,
     /// The bytes of video and messages that were not sent.
     pub dropped_bytes: u64,
     pub parity_bytes: u64,
-    pub padding_bytes: u64,
-    /// The packets from the peer that parity has restored.
-    pub restored: u64,
 }
 
 /// A state machine like the [`Sfu`](crate::Sfu): after any input, take all outputs, and then ask for the timeout.
@@ -96,9 +95,9 @@ pub struct Link {
     ticked_at: Instant,
     /// Whether the last allocation has had a limit.
     is_limited: bool,
-    /// The bytes that have not waited since the last tick, and their average rate in bit/s.
-    immediate: (usize, f64),
-    counters: LinkCondition,
+    /// The bytes that have not waited since the last tick.
+    immediate: usize,
+    parity_bytes: u64,
     outputs: VecDeque<LinkOutput>,
 }
 
@@ -122,8 +121,8 @@ impl Link {
             free_at: now,
             ticked_at: now,
             is_limited: false,
-            immediate: (0, 0.0),
-            counters: LinkCondition::default(),
+            immediate: 0,
+            parity_bytes: 0,
             outputs: VecDeque::new(),
         }
     }
@@ -182,7 +181,7 @@ impl Link {
                 let received = Tally { time: self.micros(now), ..received };
                 let report = Bytes::from(Datagram::Report { sent, received, outages: self.arrivals.1 }.encode());
                 // A marker beside each report would never end.
-                self.immediate.0 += report.len() + OVERHEAD;
+                self.immediate += report.len() + OVERHEAD;
                 self.transmit(now, report);
             }
             Ok(Datagram::Report { sent, received, outages }) => {
@@ -194,7 +193,6 @@ impl Link {
             }
             Ok(Datagram::Parity { place, sources, parities, shard }) => {
                 let restored = self.decoder.handle_parity(place, sources, parities, shard);
-                self.counters.restored += restored.len() as u64;
                 self.outputs.extend(restored.into_iter().map(deliver));
             }
             Ok(Datagram::Padding(_)) | Err(_) => {}
@@ -222,33 +220,40 @@ impl Link {
 
     #[must_use]
     pub fn condition(&self) -> LinkCondition {
-        let ([reduced_tracks, paused_tracks], dropped_bytes) = (self.tracks.shed(), self.queue.dropped_bytes());
-        let (rate, loss) = (self.capped(self.rate.estimate()), self.rate.loss());
-        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
-        let (estimate, is_capped) =
-            (rate.map(|rate| rate as u64), rate.is_some() && rate >= self.cap.or(Some(f64::MAX)));
-        LinkCondition { estimate, is_capped, loss, reduced_tracks, paused_tracks, dropped_bytes, ..self.counters }
+        let ([reduced_tracks, paused_tracks], rate) = (self.tracks.shed(), self.capped(self.rate.estimate()));
+        LinkCondition {
+            #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the conversion saturates")]
+            estimate: rate.map(|rate| rate as u64),
+            is_capped: rate.zip(self.cap).is_some_and(|(rate, cap)| rate >= cap * NEAR_CAP),
+            reduced_tracks,
+            paused_tracks,
+            dropped_bytes: self.queue.dropped_bytes(),
+            parity_bytes: self.parity_bytes,
+        }
     }
 
     fn handle_report(&mut self, now: Instant, sample: Sample) {
-        let (ends_silence, marked_at) =
-            (self.silence.has_begun(now), self.epoch + Duration::from_micros(sample.sent.time));
-        self.silence.handle_report(now, marked_at);
-        self.rate.handle_sample(self.seconds(now), sample, ends_silence);
-        self.encoder.set_path(self.rate.loss(), self.round_trip);
-        // One of the nodes has only stalled. Recordings would rather have its frames late than never.
-        if ends_silence && !self.needs_ticks() {
+        if sample.sent.time > self.sent.time {
+            return;
+        }
+        let silence = self.silence.length(now);
+        self.silence.handle_report(now, self.epoch + Duration::from_micros(sample.sent.time));
+        // One of the nodes may only have stalled. Recordings would rather have its frames late than never.
+        if silence.is_some() && !self.is_limited {
             self.queue.renew(now);
         }
+        self.rate.handle_sample(self.seconds(now), sample, silence.map(|length| length.as_secs_f64()));
+        self.encoder.set_path(self.rate.loss(), self.round_trip);
     }
 
     fn has_room(&self, now: Instant) -> bool {
         self.free_at <= now && !self.silence.has_begun(now)
     }
 
-    /// Whether what never waits is more than the link carries. Copies and repairs would then displace speech.
+    /// Whether what never waits is more than the link carries. Copies and repairs would then displace speech. On a
+    /// lossy path, the estimate of a link with little traffic can be too low, so a queue must confirm it.
     fn is_overrun(&self, now: Instant) -> bool {
-        self.free_at > now + PACER_RANGE.1 / 4 && self.rate.has_queue()
+        self.free_at > now + PACER_RANGE.1 / 4 && (self.rate.has_queue() || !self.rate.has_inherent_loss())
     }
 
     /// `None` before the first marker.
@@ -282,7 +287,6 @@ impl Link {
             } else if let Some(pace) = self.probe_rate(now) {
                 #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most the maximum")]
                 let length = (pace / 8.0 * MARKER_INTERVAL.1.as_secs_f64() / 4.0).min(MAX_PADDING) as usize;
-                self.counters.padding_bytes += length as u64;
                 self.send(now, Datagram::Padding(length).encode().into());
             } else {
                 break;
@@ -297,11 +301,15 @@ impl Link {
     /// Measures the speech, and gives the rest of the rate to the video.
     fn tick(&mut self, now: Instant) {
         let elapsed = now.saturating_duration_since(std::mem::replace(&mut self.ticked_at, now)).as_secs_f64();
-        let (bytes, average) = &mut self.immediate;
-        *average += (8.0 * to_f64(std::mem::take(bytes)) / elapsed - *average) * elapsed.min(1.0);
-        let immediate = *average;
+        let immediate = self.rate.handle_speech(8.0 * to_f64(std::mem::take(&mut self.immediate)), elapsed);
         if !self.needs_ticks() {
+            if self.silence.length(now) > Some(LONGEST_STALL) {
+                self.queue.expire(now);
+            }
             return;
+        }
+        for frame in self.queue.take_starved_messages(now) {
+            self.send_immediately(now, Reliability::Reliable, frame);
         }
         let cost = VIDEO_COST * (1.0 + self.encoder.overhead()) * (1.0 + self.rate.loss());
         let available = self.capped(self.rate.estimate()).map(|rate| (rate - immediate).max(0.0) / cost);
@@ -309,7 +317,11 @@ impl Link {
         let wanted = self.tracks.allocate(now, available, &mut self.queue, &mut notices);
         notices.into_iter().for_each(|notice| self.notify(notice));
         self.is_limited = available.is_some();
-        self.rate.handle_demand(self.seconds(now), immediate + wanted * cost, self.cap.unwrap_or(f64::MAX));
+        self.rate.handle_demand(
+            self.seconds(now),
+            immediate + wanted * cost,
+            self.cap.map_or(f64::MAX, |cap| cap * NEAR_CAP),
+        );
     }
 
     fn notify(&mut self, notice: Notice) {
@@ -320,7 +332,7 @@ impl Link {
     }
 
     fn send_immediately(&mut self, now: Instant, reliability: Reliability, frame: Bytes) {
-        self.immediate.0 += frame.len() + OVERHEAD;
+        self.immediate += frame.len() + OVERHEAD;
         if reliability == Reliability::Reliable {
             self.pace(now, frame.len());
             self.outputs.push_back(LinkOutput::Send(reliability, frame));
@@ -342,7 +354,7 @@ impl Link {
 
     fn send_parity(&mut self, now: Instant) {
         for parity in self.encoder.poll_parity(now) {
-            self.counters.parity_bytes += parity.len() as u64;
+            self.parity_bytes += parity.len() as u64;
             self.send(now, parity);
         }
     }
@@ -360,7 +372,7 @@ impl Link {
         (self.sent.time, self.marked_at) = (self.micros(now) + 1, Some(now));
         self.silence.handle_marker(now);
         let marker = Bytes::from(Datagram::Marker(self.sent).encode());
-        self.immediate.0 += marker.len() + OVERHEAD;
+        self.immediate += marker.len() + OVERHEAD;
         self.transmit(now, marker);
     }
 

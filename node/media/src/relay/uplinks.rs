@@ -63,13 +63,15 @@ struct Uplink {
     /// The arrival times of the first and the latest packet of the current uninterrupted run.
     heard: Option<(Instant, Instant)>,
     is_down: bool,
+    /// Whether the node has said that a link on the route has no room for the track. Other routes likely share that link.
+    is_paused: bool,
     /// The route of the track up to this node; empty while it is unknown.
     via: Vec<NodeId>,
 }
 
 impl Uplink {
     const fn new(now: Instant, node: NodeId) -> Self {
-        Self { node, since: now, heard: None, is_down: false, via: Vec::new() }
+        Self { node, since: now, heard: None, is_down: false, is_paused: false, via: Vec::new() }
     }
 
     /// When the node will count as silent, unless a packet arrives.
@@ -78,12 +80,13 @@ impl Uplink {
     }
 
     fn is_silent(&self, now: Instant, silence_timeout: Duration) -> bool {
-        self.is_down || self.silent_at(silence_timeout) <= now
+        self.is_down || !self.is_paused && self.silent_at(silence_timeout) <= now
     }
 
     /// Whether this node has delivered for long enough to be the only source.
     fn is_settled(&self, now: Instant, silence_timeout: Duration) -> bool {
-        !self.is_silent(now, silence_timeout) && self.heard.is_some_and(|(since, latest)| since + OVERLAP <= latest)
+        let has_delivered = self.heard.is_some_and(|(since, latest)| since + OVERLAP <= latest);
+        !self.is_silent(now, silence_timeout) && (has_delivered || self.is_paused)
     }
 }
 
@@ -167,7 +170,8 @@ impl Uplinks {
             // There is no other node to switch to.
             return None;
         }
-        let delivering = self.current.iter().filter(|uplink| !uplink.is_silent(now, self.silence_timeout));
+        let delivering =
+            self.current.iter().filter(|uplink| !uplink.is_paused && !uplink.is_silent(now, self.silence_timeout));
         let silent = delivering.map(|uplink| uplink.silent_at(self.silence_timeout));
         silent.chain(self.avoided.iter().map(|(_, until)| *until)).min()
     }
@@ -190,6 +194,12 @@ impl Uplinks {
     #[must_use]
     pub fn has_delivered(&self) -> bool {
         self.current.iter().any(|uplink| uplink.heard.is_some())
+    }
+
+    /// Records whether a node has paused the track. Returns whether [`Self::choose`] must be called as a result.
+    pub fn handle_pause(&mut self, now: Instant, from: NodeId, is_paused: bool) -> bool {
+        let changed = self.current.iter_mut().find(|uplink| uplink.node == from && uplink.is_paused != is_paused);
+        changed.map(|uplink| (uplink.is_paused, uplink.since) = (is_paused, now)).is_some()
     }
 
     /// Records that the link to a node is up.

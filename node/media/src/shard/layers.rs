@@ -160,7 +160,11 @@ impl Shard {
             |shapes: &[LayerShape]| shapes.iter().map(|shape| (shape.size, shape.bitrate > 0)).collect::<Vec<_>>();
         self.layers_changed |= come(&track.shapes) != come(&shapes);
         let is_new = track.shapes != shapes;
+        let is_paused = shapes.first().is_some_and(|shape| shape.is_withheld);
         track.shapes = shapes;
+        if matches!(from, Peer::Node(node) if track.uplinks.handle_pause(context.now, node, is_paused)) {
+            self.choose_sources(context, id);
+        }
         self.schedule_layer_update(context.now);
         // Forward only changed shapes: during a failover, two nodes deliver the track and both report them.
         if is_new {

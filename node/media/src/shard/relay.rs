@@ -18,11 +18,13 @@ impl Shard {
     pub(super) fn reconcile_pull(&mut self, context: &mut ShardContext<'_>, id: LayerId, audible: bool) {
         let Some(track) = self.tracks.get_mut(&id.track) else { return };
         let (live, sources) = (track.live, track.sources.clone());
-        let is_shown = track.layers_mut().any(|(_, layer)| layer.is_wanted());
+        let replacement = track.layers_mut().find(|(_, layer)| layer.is_wanted()).map(|(number, _)| number);
         let Some(layer) = track.layer_mut(id.layer) else { return };
         let wanted = live && (audible || layer.is_wanted());
-        if live && is_shown && !wanted && matches!(sources[..], [Peer::Node(_), ..]) {
-            // Two layers of a track may not fit the link.
+        let is_relayed = !layer.upstream.is_empty() && matches!(sources[..], [Peer::Node(_), ..]);
+        if let Some(layer) = replacement.filter(|_| live && !wanted && is_relayed) {
+            // Two layers of a track may not fit the link. It forgets a track without pulls, so the new layer comes first.
+            self.reconcile_pull(context, LayerId { layer, ..id }, audible);
             return self.release(context, id);
         }
         let pulled: Vec<Peer> = layer.upstream.iter().map(|pull| pull.peer).collect();

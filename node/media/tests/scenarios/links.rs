@@ -244,6 +244,34 @@ fn loss_and_a_longer_route_are_not_congestion() {
 }
 
 #[test]
+fn a_route_that_grows_sets_no_limit_with_or_without_video() {
+    for (seed, has_video, loss) in [(15, true, 0), (16, false, 0), (17, false, 5)] {
+        let mut calls = Calls::new(seed, ms(40));
+        for tag in [3, 13, 23].into_iter().filter(|_| !has_video) {
+            calls.world.mute(tag, Source::Camera);
+        }
+        calls.world.run(secs(4));
+        (calls.world.links.delay, calls.world.links.loss) = (ms(70), loss);
+        calls.world.run(secs(6));
+        assert_eq!(calls.condition().estimate, None, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_link_that_recovers_reaches_the_operators_limit_and_stops_probing() {
+    let mut calls = Calls::new(18, ms(40));
+    calls.world.link(1, 2).link.set_cap(Some(3_000_000));
+    calls.narrow(0.3, ms(50));
+    calls.run(secs(3));
+    assert!(!calls.condition().is_capped);
+    calls.narrow(9.0, ms(50));
+    calls.run(secs(4));
+    let outcome = calls.run(secs(3));
+    assert!(calls.condition().is_capped);
+    assert_below("bytes beyond the media", outcome.sent / outcome.useful, 1.05);
+}
+
+#[test]
 fn on_a_short_path_retransmissions_repair_heavy_loss_without_parity() {
     let mut calls = Calls::new(8, ms(10));
     calls.world.links.loss = 10;

@@ -11,9 +11,11 @@ use plenary_api::balance::Clients;
 use plenary_api::ports::media::Media;
 use plenary_directory::clock::Clock;
 use plenary_directory::directory::{Directory, ProposeError};
-use plenary_directory::model::{BadLink, MeetingId, QualityPeriod, QualityProblem, Timestamp};
+use plenary_directory::model::{
+    BadLink, MeetingId, Node, NodeId, NodeStatus, QualityPeriod, QualityProblem, Timestamp,
+};
 use plenary_directory::state::{Command, State};
-use plenary_media::stats::{DirectionStats, QualityStats};
+use plenary_media::stats::QualityStats;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
@@ -21,14 +23,14 @@ use tokio_util::sync::CancellationToken;
 use super::explain::topology::routes;
 use super::links::LinkSampler;
 use super::problems::OVERLOAD_PERCENT;
-use super::sampler::{Reading, Sampled, Sampler, SessionReading};
+use super::sampler::{Reading, SAMPLE_SECONDS, Sampled, Sampler, SessionReading};
 use super::survey::{Measurements, SINCE_VERSION, WorkerLoad};
 use crate::link::{LinkStats, MediaLink};
 use crate::ticks;
 use crate::workers::media_adapter::MediaAdapter;
 
-/// The seconds between two samples. That is 250 audio packets, enough to measure a loss of a few percent.
-const SAMPLE_SECONDS: u32 = 5;
+/// For how many milliseconds a stored bad link describes the present. Its node reports at least once a minute.
+const CURRENT_MS: u64 = 120_000;
 
 /// A worker that does not respond within this time is overloaded.
 pub(super) const WORKER_TIMEOUT: Duration = Duration::from_secs(1);
@@ -99,6 +101,7 @@ impl QualityMonitor {
         let (state, now, node) = (self.directory.read_local(), self.clock.now(), self.media.node().0);
         let (is_shedding, load) = (self.clients.is_shedding(Instant::now().into_std()), self.media.load(0));
         let stores_relays = state.cluster_version() >= QualityPeriod::RELAYS_SINCE_VERSION;
+        let has_lossy_link = bad_links.iter().any(|link| link.loss_permille.is_some());
         let bad_links = if stores_relays && !bad_links.is_empty() {
             let sessions = workers.iter().filter_map(|(_, sessions)| sessions.as_ref()).flatten();
             bad_links_by_meeting(&state, sessions.map(|(meeting, _)| *meeting).collect(), bad_links)
@@ -116,14 +119,14 @@ impl QualityMonitor {
             let reading = |(meeting, stats): (_, QualityStats)| {
                 let session = state.participant(meeting, stats.participant).and_then(|one| one.session.as_ref());
                 let opened_at = session.filter(|open| open.id == stats.session).map(|open| open.opened_at);
-                let relayed_audio = if stores_relays { stats.relayed_audio } else { DirectionStats::default() };
                 let bad_links = bad_links.get(&meeting).cloned().unwrap_or_default();
-                SessionReading { meeting, opened_at, bad_links, stats: QualityStats { relayed_audio, ..stats } }
+                SessionReading { meeting, opened_at, bad_links, stats }
             };
             let sessions = sessions.into_iter().map(reading).collect();
-            let reading = Reading { worker, load_percent, sessions };
+            let reading = Reading { worker, load_percent, stores_relays, sessions };
             latest.sampler.handle_reading(now, node, reading, is_shedding);
         }
+        latest.sampler.confirm_relay_loss(|meeting| has_lossy_link || has_bad_link_to(&state, meeting, node, now));
         publish(&latest.sampler, now);
     }
 
@@ -132,11 +135,14 @@ impl QualityMonitor {
         let state = self.directory.read_local();
         let stats = self.links.stats().into_iter().filter(|link| state.node(link.peer).is_some());
         let with_need = |link: LinkStats| {
-            let is_needed = self.links.needs(link.peer);
+            // A peer that has stopped or drains is expected to close its links.
+            let stays = |peer: &Node| peer.status == NodeStatus::Up && peer.drain.is_none();
+            let is_needed = self.links.needs(link.peer) && state.node(link.peer).is_some_and(stays);
             (link, is_needed)
         };
-        let links = sampler.handle_reading(self.media.node().0, stats.map(with_need));
-        let mut bad: Vec<BadLink> = links.iter().filter_map(|link| link.bad).collect();
+        let node = self.media.node().0;
+        let links = sampler.handle_reading(node, stats.map(with_need));
+        let mut bad: Vec<BadLink> = links.iter().filter_map(|link| link.stored(node)).collect();
         bad.sort_by_key(|link| Reverse(link.loss_permille));
         self.measurements.0.lock().links = links;
         bad
@@ -188,11 +194,21 @@ fn bad_links_by_meeting(
     meetings.into_iter().filter_map(used_by).collect()
 }
 
+/// Whether another node reports that it sends a meeting's media to `node` over a bad link. Only the sender can measure
+/// that, and it stores the link with its participants.
+fn has_bad_link_to(state: &State, meeting: MeetingId, node: NodeId, now: Timestamp) -> bool {
+    let latest = state.connected(meeting).filter_map(|one| state.quality_of(meeting, one.id).last());
+    let current = latest.filter(|period| now.millis_since(period.to) <= CURRENT_MS);
+    current.flat_map(|period| &period.bad_links).any(|link| link.to == node)
+}
+
 /// Updates the metrics with the samples that were taken at `now`.
 fn publish(sampler: &Sampler, now: Timestamp) {
     let samples = || sampler.sessions().map(|Sampled { latest, .. }| latest);
-    let count = |is_counted: &dyn Fn(&QualityPeriod) -> bool| samples().filter(|one| is_counted(one)).count() as f64;
-    gauge!("plenary_poor_quality_sessions").set(count(&|one| !one.problems.is_empty()));
+    let count = |is_counted: &dyn Fn(QualityProblem) -> bool| {
+        sampler.sessions().filter(|one| sampler.problems(one).any(is_counted)).count() as f64
+    };
+    gauge!("plenary_poor_quality_sessions").set(count(&|_| true));
     for problem in QualityProblem::ALL {
         let label = match problem {
             QualityProblem::Overload => "overload",
@@ -203,8 +219,7 @@ fn publish(sampler: &Sampler, now: Timestamp) {
             QualityProblem::HighDelay => "high_delay",
             QualityProblem::RelayLoss => "relay_loss",
         };
-        gauge!("plenary_quality_problem_sessions", "problem" => label)
-            .set(count(&|one| one.problems.contains(&problem)));
+        gauge!("plenary_quality_problem_sessions", "problem" => label).set(count(&|one| one == problem));
     }
     let uplink_freezes = counter!("plenary_freezes_total", "direction" => "uplink");
     let downlink_freezes = counter!("plenary_freezes_total", "direction" => "downlink");

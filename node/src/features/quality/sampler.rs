@@ -8,11 +8,16 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plenary_directory::model::{BadLink, MeetingId, NodeId, ParticipantId, QualityPeriod, SessionId, Timestamp};
+use plenary_directory::model::{
+    BadLink, MeetingId, NodeId, ParticipantId, QualityPeriod, QualityProblem, SessionId, Timestamp, Traffic,
+};
 use plenary_directory::state::{QUALITY_BATCH_MAX, QualityReport, append_period};
 use plenary_media::stats::QualityStats;
 
 use super::problems::{Circumstances, sample};
+
+/// The seconds between two samples. That is 250 audio packets, enough to measure a loss of a few percent.
+pub(super) const SAMPLE_SECONDS: u32 = 5;
 
 /// How often unchanged quality is reported, in milliseconds. The loss of a node loses this much history. It is a minute
 /// less half a sample, so that jitter does not delay a report until the next sample.
@@ -27,6 +32,8 @@ const RECOVERY_MS: u64 = 15_000;
 pub(super) struct Reading {
     pub(super) worker: u16,
     pub(super) load_percent: u8,
+    /// Whether the cluster version can store relay loss.
+    pub(super) stores_relays: bool,
     pub(super) sessions: Vec<SessionReading>,
 }
 
@@ -47,6 +54,8 @@ pub(super) struct Sampler {
     ended: Vec<QualityReport>,
     /// The workers that have not responded since their last reading.
     stalled: BTreeSet<u16>,
+    /// The meetings whose relay loss a bad link confirms.
+    confirmed: BTreeSet<MeetingId>,
 }
 
 /// An open session.
@@ -87,7 +96,7 @@ impl Sampler {
     /// Samples the sessions of one worker. Those that are missing have ended, and `is_shedding` says whether the node is
     /// sending clients away because of its load.
     pub(super) fn handle_reading(&mut self, now: Timestamp, node: NodeId, reading: Reading, is_shedding: bool) {
-        let Reading { worker, load_percent, sessions } = reading;
+        let Reading { worker, load_percent, stores_relays, sessions } = reading;
         let load_percent = if self.stalled.remove(&worker) { 100 } else { load_percent };
         let open: BTreeSet<SessionId> = sessions.iter().map(|one| one.stats.session).collect();
         self.end_sessions(is_shedding, |one| one.latest.worker == worker && !open.contains(&one.stats.session));
@@ -97,7 +106,11 @@ impl Sampler {
             let at = Circumstances { from, to: now, node, worker, load_percent };
             let problems = known.as_ref().map(|known| known.latest.problems.clone()).unwrap_or_default();
             let before = known.as_ref().map(|known| &known.stats);
-            let latest = QualityPeriod { bad_links, ..sample(at, before, &stats, &problems) };
+            let mut latest = QualityPeriod { bad_links, ..sample(at, before, &stats, &problems) };
+            if !stores_relays {
+                latest.relayed_audio = Traffic::default();
+                latest.problems.remove(&QualityProblem::RelayLoss);
+            }
             let (mut unreported, reported) = known.map(|known| (known.unreported, known.reported)).unwrap_or_default();
             if !stats.view_only {
                 match unreported.last_mut().filter(|last| last.is_continued_by(&latest)) {
@@ -107,6 +120,19 @@ impl Sampler {
             }
             self.sessions.insert(stats.session, Sampled { meeting, stats, latest, unreported, reported });
         }
+    }
+
+    /// Decides in which meetings relay loss counts. Without a bad link, the speech was lost on a speaker's uplink.
+    pub(super) fn confirm_relay_loss(&mut self, has_bad_link: impl Fn(MeetingId) -> bool) {
+        let lossy = self.sessions().filter(|one| one.latest.problems.contains(&QualityProblem::RelayLoss));
+        let meetings: BTreeSet<MeetingId> = lossy.map(|one| one.meeting).collect();
+        self.confirmed = meetings.into_iter().filter(|meeting| has_bad_link(*meeting)).collect();
+    }
+
+    /// The problems for which a session counts as poor now.
+    pub(super) fn problems(&self, one: &Sampled) -> impl Iterator<Item = QualityProblem> {
+        let is_confirmed = self.confirmed.contains(&one.meeting);
+        one.latest.problems.iter().copied().filter(move |problem| is_confirmed || *problem != QualityProblem::RelayLoss)
     }
 
     /// Ends the selected sessions, which makes their periods due.

@@ -87,7 +87,7 @@ impl Measurements {
             let share = shares.entry((meeting, worker)).or_insert(empty);
             let count = if session.stats.view_only { &mut share.viewers } else { &mut share.participants };
             count.all += 1;
-            count.poor += u32::from(!session.latest.problems.is_empty());
+            count.poor += u32::from(latest.sampler.problems(session).next().is_some());
         }
         let in_flight = latest.in_flight.iter().filter(|one| Some(one.meeting) == meeting);
         let waiting = meeting.into_iter().flat_map(|meeting| latest.sampler.unreported(meeting));
@@ -123,7 +123,6 @@ pub(super) async fn ask(rpc: &dyn Rpc, node: &Node, meeting: Option<MeetingId>) 
     let response = response.map_err(|error| format!("does not respond ({error})"))?;
     let mut survey: Survey =
         serde_json::from_slice(&response).map_err(|error| format!("sent an unreadable response ({error})"))?;
-    // Release 0.6.0 lists idle links too.
-    survey.links.retain(|link| !link.is_idle());
+    survey.links.iter_mut().for_each(|link| link.complete(node.id));
     Ok(survey)
 }

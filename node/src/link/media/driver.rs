@@ -17,7 +17,7 @@ use super::peer::Peer;
 use super::sender::LinkSender;
 use super::wire::Frame;
 
-/// How soon a frame is offered again to a full sink.
+/// How soon a frame is offered again to a full sink or stream.
 const FULL_RETRY: Duration = Duration::from_millis(5);
 /// How often a link in use reads its round-trip time and the operator's limit, and publishes its condition.
 const REVIEW: Duration = Duration::from_millis(250);
@@ -41,6 +41,8 @@ struct State {
     undelivered: VecDeque<Bytes>,
     timeout: Option<Instant>,
     review_at: Instant,
+    /// Whether the published condition has a limit, so that it needs a review even if the link falls idle.
+    has_limit: bool,
     /// The bytes received until the last review.
     received: u64,
     /// The round-trip time that the sink knows.
@@ -56,6 +58,7 @@ impl Driver {
             undelivered: VecDeque::new(),
             timeout: None,
             review_at: now,
+            has_limit: false,
             received: peer.counters.datagrams_received.bytes(),
             round_trip: Duration::ZERO,
             outgoing: Vec::new(),
@@ -63,9 +66,16 @@ impl Driver {
         Self { sender, peer, busy: CancellationToken::new(), sink, state, earlier: Notify::new() }
     }
 
-    /// Handles frames from the workers.
-    pub(crate) fn send(&self, reliability: Reliability, frames: impl IntoIterator<Item = Bytes>) {
-        self.step(|link, now| frames.into_iter().for_each(|frame| link.handle_outgoing(now, reliability, frame)));
+    pub(crate) fn send_datagrams(&self, frames: Vec<Bytes>) {
+        self.step(|link, now| frames.into_iter().for_each(|one| link.handle_outgoing(now, Reliability::Datagram, one)));
+    }
+
+    /// Waits while the peer is not reading.
+    pub(crate) async fn send_reliable(&self, frame: Bytes) {
+        self.step(|link, now| link.handle_outgoing(now, Reliability::Reliable, frame));
+        while self.sender.is_behind() {
+            tokio::time::sleep(FULL_RETRY).await;
+        }
     }
 
     pub(crate) fn receive_datagrams(&self, datagrams: Vec<Bytes>) {
@@ -117,7 +127,8 @@ impl Driver {
         self.sender.spread(&mut state.outgoing, &self.peer.counters);
         while state.undelivered.pop_front_if(|frame| self.sink.reliable(self.peer.node, frame)).is_some() {}
         let retry = (!state.undelivered.is_empty()).then(|| now + FULL_RETRY);
-        let next = state.link.poll_timeout(now.into_std()).map(Instant::from_std).into_iter().chain(retry).min();
+        let due = state.link.poll_timeout(now.into_std()).map(Instant::from_std);
+        let next = [due, retry, state.has_limit.then_some(state.review_at)].into_iter().flatten().min();
         if next.is_some_and(|next| state.timeout.is_none_or(|set| next < set)) {
             state.timeout = next;
             self.earlier.notify_one();
@@ -134,7 +145,9 @@ impl Driver {
         state.review_at = now + REVIEW;
         state.link.set_round_trip(round_trip);
         state.link.set_cap(*self.peer.cap.lock());
-        *self.sender.condition.lock() = state.link.condition();
+        let condition = state.link.condition();
+        state.has_limit = condition.estimate.is_some();
+        *self.sender.condition.lock() = condition;
         if round_trip.abs_diff(state.round_trip) > state.round_trip / 8 + Duration::from_millis(5) {
             state.round_trip = round_trip;
             self.sink.round_trip(self.peer.node, round_trip);

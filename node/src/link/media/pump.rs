@@ -5,7 +5,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt as _, StreamExt as _};
-use plenary_media::relay::Reliability;
 use quinn::{Connection, RecvStream, SendStream};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -80,7 +79,7 @@ async fn write_reliable(
 
 async fn take_reliable(driver: Arc<Driver>, mut queue: mpsc::Receiver<Bytes>) {
     while let Some(frame) = queue.recv().await {
-        driver.send(Reliability::Reliable, [frame]);
+        driver.send_reliable(frame).await;
     }
 }
 
@@ -89,7 +88,7 @@ async fn take_reliable(driver: Arc<Driver>, mut queue: mpsc::Receiver<Bytes>) {
 async fn take_datagrams(driver: Arc<Driver>, mut queue: mpsc::Receiver<Vec<Bytes>>) {
     while let Some(frames) = queue.recv().await {
         driver.sender.dequeue(&frames);
-        driver.send(Reliability::Datagram, frames);
+        driver.send_datagrams(frames);
     }
 }
 

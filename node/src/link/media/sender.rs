@@ -66,7 +66,8 @@ pub(crate) struct Queues {
 impl LinkSender {
     pub(crate) fn new(connection: Connection, dialled_by_us: bool) -> (Self, Queues) {
         let (reliable, reliable_queue) = mpsc::channel(RELIABLE_QUEUE);
-        let (frames, frame_queue) = mpsc::channel(RELIABLE_QUEUE);
+        // A change of the link's rate adds a frame for each track.
+        let (frames, frame_queue) = mpsc::channel(64 * RELIABLE_QUEUE);
         let (datagrams, datagram_queue) = mpsc::channel(DATAGRAM_BATCHES);
         let (oversize, oversize_queue) = mpsc::channel(OVERSIZE_QUEUE);
         let queues = Queues {
@@ -185,6 +186,11 @@ impl LinkSender {
 
     pub(crate) fn send_frame(&self, frame: Frame) -> Result<(), SendError> {
         self.enqueue(&self.frames, frame)
+    }
+
+    /// Whether the stream is so far behind that the workers' frames should stay in their queue.
+    pub(crate) fn is_behind(&self) -> bool {
+        self.frames.max_capacity() - self.frames.capacity() >= RELIABLE_QUEUE
     }
 
     fn enqueue<T>(&self, queue: &mpsc::Sender<T>, frame: T) -> Result<(), SendError> {

@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use plenary_directory::changes::Topic;
 use plenary_directory::directory::Directory;
-use plenary_directory::model::{MediaKind, Meeting, MeetingId, MeetingStatus, NodeId, Participant, RoomId, Session};
+use plenary_directory::model::{MediaKind, MeetingId, NodeId, Session};
 use plenary_directory::state::State;
 use tokio::task::{JoinError, spawn_blocking};
 use tokio_util::sync::CancellationToken;
 
-use super::cascade::cascade;
-use super::people_by_room;
+use super::hops::hops;
 use crate::config::{Config, Link};
 use crate::link::MediaLink;
 use crate::ticks;
@@ -137,37 +136,13 @@ impl Limits {
         let meetings: BTreeSet<MeetingId> = senders.iter().flat_map(|node| state.meetings_on(*node)).collect();
         let records = meetings.into_iter().filter_map(|meeting| state.meeting(meeting));
         let mut weights = Weights::new();
-        for record in records.filter(|record| record.status != MeetingStatus::Paused) {
-            for (room, people) in people_by_room(state, record.id) {
-                weigh_room(state, record, room, &people, &receivers, &mut weights);
+        for record in records {
+            for (ends, publisher) in hops(state, record, |node| receivers.contains(&node)) {
+                *weights.entry(ends).or_default() += weight(publisher);
             }
         }
         weights.retain(|(from, _), _| senders.contains(from));
         weights
-    }
-}
-
-/// Adds each publisher of a room to the links over which its cascade reaches the `receivers`.
-fn weigh_room(
-    state: &State,
-    record: &Meeting,
-    room: RoomId,
-    people: &[&Participant],
-    receivers: &BTreeSet<NodeId>,
-    weights: &mut Weights,
-) {
-    let sessions = || people.iter().filter_map(|participant| participant.session.as_ref());
-    let audience = state.audience_nodes(record.id).filter(|_| room == record.room);
-    let listeners = state.listeners(record.id).filter(|(of, _)| *of == room).map(|(_, node)| node);
-    let nodes: BTreeSet<NodeId> = sessions().map(|session| session.node).chain(audience).chain(listeners).collect();
-    if nodes.is_disjoint(receivers) {
-        return;
-    }
-    let cascade = cascade(state, nodes.iter().copied());
-    for (session, weight) in sessions().map(|session| (session, weight(session))).filter(|(_, weight)| *weight > 0) {
-        for to in nodes.intersection(receivers).copied().filter(|to| *to != session.node) {
-            *weights.entry((cascade.parent(session.id, session.node, to), to)).or_default() += weight;
-        }
     }
 }
 

@@ -19,6 +19,8 @@ const isMoving = ({ video }) => video.gap_ms !== null && video.gap_ms < GAP_MS;
 
 export const hasFullVideo = ({ people }) => people.every((person) => isMoving(person) && person.video.layer === TOP_LAYER);
 
+export const topLayerPct = (samples) => 100 * mean(samples.flatMap(({ people }) => people), ({ video }) => Number(video.layer === TOP_LAYER));
+
 /** Whether all cameras move, and speech is about as prompt as in the `first` sample. */
 export const isSmooth = (first, sample) =>
   pairs(first, sample).every((pair) => isMoving(pair.now) && sample.at - first.at - spokenMs(pair) < LATE_MS);
@@ -69,7 +71,7 @@ export function linkFigures(now, need, { rate, tcp }, tcpKbps) {
   return {
     media_pct: 100 * mean(ZONES, useful),
     ...(rate > 0 && { used_pct: Math.min(...ZONES.map(used)) }),
-    added_pct: 100 * (worst(ZONES, (zone) => now[zone].sent_kbps / need[zone].carried_kbps / useful(zone)) - 1),
+    added_pct: 100 * (worst(ZONES, (zone) => now[zone].sent_kbps / need[zone].carried_kbps) - 1),
   };
 }
 

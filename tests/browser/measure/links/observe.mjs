@@ -6,7 +6,7 @@ import { sum } from '../../lib/numbers.mjs';
 import { cpuSeconds } from '../classes/cpu.mjs';
 import { startSite } from '../network/calls.mjs';
 import { watchCpu } from '../network/observe.mjs';
-import { hasFullVideo, isSmooth, linkFigures, receivedFigures, secondsUntil, timeline, traffic } from './figures.mjs';
+import { hasFullVideo, isSmooth, linkFigures, receivedFigures, secondsUntil, timeline, topLayerPct, traffic } from './figures.mjs';
 import { DEFAULTS } from './profiles.mjs';
 import { ZONES } from './zones.mjs';
 
@@ -83,6 +83,7 @@ export class Observer {
     this.#haveMoved = doubts.moved;
     return {
       ...received(samples.at(-1)),
+      top_layer_pct: topLayerPct(samples),
       speech_gap_ms: received(last).speech_gap_ms,
       ...linkFigures(now, this.need, settings, tcpKbps),
       ...(after_s > 0 && { adapted_s: secondsUntil(all, (sample) => isSmooth(all[0], sample), ADAPTED_MS), back_s }),

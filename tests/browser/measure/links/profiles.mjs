@@ -27,17 +27,17 @@ export const DEFAULTS = {
 const under = (max) => ({ max });
 const atLeast = (min) => ({ min });
 const NARROW = { speech_lost_pct: under(1), speech_p99_ms: under(50) };
-const LOSSY = { speech_lost_pct: under(0.5), speech_p95_ms: under(60), frozen_pct: under(2), added_pct: under(30) };
+const LOSSY = { speech_lost_pct: under(0.5), speech_p95_ms: under(60), frozen_pct: under(2), added_pct: under(30), top_layer_pct: atLeast(95) };
 const SHARED = { speech_lost_pct: under(1), media_share_pct: atLeast(25), tcp_share_pct: atLeast(25) };
 const STABLE = { elections: under(1), failovers: under(1), probations: under(1) };
 
 /** The settings and the goals of each profile. */
 export const PROFILES = {
   clean: [{}, { ...NARROW, frozen_pct: under(2) }],
-  half: [{ rate: 0.5 }, { ...NARROW, frozen_pct: under(2), used_pct: atLeast(80) }],
-  tenth: [{ rate: 0.1 }, NARROW],
+  half: [{ rate: 0.5, skip_s: 3 }, { ...NARROW, frozen_pct: under(2), used_pct: atLeast(80) }],
+  tenth: [{ rate: 0.1, skip_s: 3 }, NARROW],
   step: [{ base_rate: 1.3, rate: 0.65, after_s: 15 }, { speech_gap_ms: under(200), adapted_s: under(2), back_s: under(5) }],
-  lossy: [{ rtt_ms: 200, loss: 5 }, LOSSY],
+  lossy: [{ rtt_ms: 200, loss: 5, skip_s: 3 }, LOSSY],
   longer: [{ rtt_ms: 200, loss: 5, grow_ms: 40 }, LOSSY],
   tcp50: [{ rate: 1, tcp: 1, queue_ms: 50 }, SHARED],
   tcp250: [{ rate: 1, tcp: 1, queue_ms: 250 }, SHARED],

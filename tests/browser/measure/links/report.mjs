@@ -10,6 +10,7 @@ const FIGURES = {
   paused_pct: ['video paused, %', 1],
   video_p95_ms: ['video delay p95, ms', 0],
   fps: ['frames per second', 1],
+  top_layer_pct: ['largest layer, %', 0],
   media_pct: ['media, % of a clean link', 0],
   used_pct: ['link used, %', 0],
   added_pct: ['added bytes, %', 0],

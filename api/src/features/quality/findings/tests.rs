@@ -128,25 +128,41 @@ pub(crate) fn sending(from: u32, to: u32, loss_permille: u32) -> QualityPeriod {
 
 #[test]
 fn lost_speech_counts_against_the_listener_unless_only_a_sender_explains_it() {
-    let (listener, id) = ([period(0, 60, &[RelayLoss]), period(60, 90, &[])], ParticipantId::from_uuid(Uuid::nil()));
+    let listener = [period(0, 60, &[RelayLoss]), period(60, 90, &[])];
+    let speaker = |node, seconds, lost_percent: u32| {
+        let mut period = QualityPeriod { node: NodeId::new(node), ..period(0, seconds, &[]) };
+        period.uplink.lost = seconds * lost_percent;
+        period
+    };
     let judge = |others: &[QualityPeriod]| {
-        let (mut findings, theirs) = (own_findings(&listener, false), own_findings(others, false));
-        let senders: Vec<_> = theirs.iter().map(|one| (id, one)).collect();
-        attribute_to_links(&mut findings, &link_findings(others.iter()), &senders);
+        let mut findings = own_findings(&listener, false);
+        let lossy: Vec<_> = others.iter().filter(|period| has_lossy_uplink(period)).collect();
+        attribute_to_links(&mut findings, &link_findings(others.iter()), &lossy);
         (rating(&listener, &findings, &[]), findings.first().and_then(|one| one.link).map(|link| link.from.number()))
     };
     assert_eq!(judge(&[]), (Rating::Poor, None));
-    assert_eq!(judge(&[period(0, 60, &[UplinkLoss])]), (Rating::Good, None));
-    assert_eq!(judge(&[period(0, 5, &[UplinkLoss]), sending(200, 260, 450)]), (Rating::Poor, None));
-    assert_eq!(judge(&[period(0, 60, &[UplinkLoss]), sending(0, 60, 450)]), (Rating::Poor, Some(2)));
+    assert_eq!(judge(&[speaker(2, 60, 15)]), (Rating::Good, None));
+    assert_eq!(judge(&[speaker(2, 60, 1)]), (Rating::Good, None), "too little to be a problem of the speaker");
+    assert_eq!(judge(&[speaker(2, 60, 0), speaker(1, 60, 15)]), (Rating::Poor, None), "the lossy one is not relayed");
+    assert_eq!(judge(&[speaker(2, 5, 15), sending(200, 260, 450)]), (Rating::Poor, None));
+    assert_eq!(judge(&[speaker(2, 60, 15), sending(0, 60, 450)]), (Rating::Poor, Some(2)));
 }
 
 #[test]
 fn a_bad_link_is_found_once_and_does_not_count_against_those_who_stored_it() {
-    let periods = [sending(10, 40, 100), sending(10, 40, 100), sending(100, 120, 20)];
+    let periods = [sending(10, 40, 100), sending(10, 40, 100), sending(70, 90, 20)];
     let [found] = link_findings(periods.iter())[..] else { panic!("one link") };
-    assert_eq!((found.from, found.to, found.link.loss_permille), (at(10), at(120), Some(80)));
+    assert_eq!((found.from, found.to, found.link.loss_permille), (at(10), at(90), Some(80)));
     assert_eq!(rating(&periods, &own_findings(&periods, true), &[]), Rating::Good);
+}
+
+#[test]
+fn a_link_is_not_blamed_for_the_time_between_two_faults() {
+    let links = link_findings([sending(3_000, 3_010, 50), sending(0, 10, 100)].iter());
+    assert_eq!(Vec::from_iter(links.iter().map(|one| (one.from, one.to))), [(at(0), at(10)), (at(3_000), at(3_010))]);
+    let mut findings = own_findings(&[period(1_000, 1_060, &[RelayLoss])], false);
+    attribute_to_links(&mut findings, &links, &[]);
+    assert_eq!(findings[0].link, None);
 }
 
 #[test]

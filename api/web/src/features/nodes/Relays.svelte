@@ -17,7 +17,9 @@
   /** In the order of the list. */
   const COLOURS = { down: 'danger', lossy: 'warn', full: 'warn', unknown: '', up: 'good' };
 
-  const rank = (relay: Relay): number => Object.keys(COLOURS).indexOf(relay.condition);
+  /** During an upgrade, a node of release 0.6.0 may respond, which sends no condition. */
+  const conditionOf = (relay: Partial<Relay>): Relay['condition'] => relay.condition ?? 'unknown';
+  const rank = (relay: Relay): number => Object.keys(COLOURS).indexOf(conditionOf(relay));
   const read = async (): Promise<Relay[]> => (await nodes.relays()).sort((one, other) => rank(one) - rank(other));
 </script>
 
@@ -32,8 +34,9 @@
           {#snippet children(rows)}
             <Table label={words.relays} {columns} {rows}>
               {#snippet row(relay)}
+                {@const condition = conditionOf(relay)}
                 <td>{words.fromTo(relay.from_node_id, relay.to_node_id)}</td>
-                <td><span class="badge {COLOURS[relay.condition]}">{words.conditions[relay.condition]}</span></td>
+                <td><span class="badge {COLOURS[condition]}">{words.conditions[condition]}</span></td>
                 <td>{words.number(relay.publishers)}</td>
                 <td>{relay.round_trip_ms === null ? noValue : words.milliseconds(relay.round_trip_ms)}</td>
                 <td>{relay.loss_percent === null ? noValue : words.percent(relay.loss_percent)}</td>

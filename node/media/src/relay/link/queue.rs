@@ -17,6 +17,9 @@ use crate::relay::wire::link::VideoHeader;
 /// The bytes that a room may send in its turn.
 const QUANTUM: isize = 1_200;
 
+/// Reliable messages that have waited this long are sent even if speech fills the link, up to so many bytes at a time.
+const STARVED: (Duration, usize) = (Duration::from_millis(200), 2_000);
+
 /// The order within a room.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Class {
@@ -30,7 +33,7 @@ enum Class {
 
 impl Class {
     /// How long the start of a frame may wait. A screen's keyframe is large, and a late slide does little harm.
-    /// For a reliable message that has waited so long, the link has failed.
+    /// A reliable message is dropped only if its room keeps sending more than its share. Receivers see the gap in the numbers.
     const fn patience(self) -> Duration {
         Duration::from_millis(match self {
             Self::Repair => 150,
@@ -192,6 +195,18 @@ impl Queue {
             } else {
                 self.rooms.remove(&self.turns.pop_front()?);
             }
+        }
+    }
+
+    pub(super) fn take_starved_messages(&mut self, now: Instant) -> Vec<Bytes> {
+        let (mut frames, mut bytes) = (Vec::new(), 0);
+        loop {
+            let lists = self.rooms.values_mut().map(|queue| &mut queue.classes[Class::ReliableMessage as usize]);
+            let oldest = lists.filter_map(|list| Some((list.front()?.since, list))).min_by_key(|(since, _)| *since);
+            let starved = oldest.filter(|(since, _)| *since + STARVED.0 <= now && bytes < STARVED.1);
+            let Some(waiting) = starved.and_then(|(_, list)| list.pop_front()) else { return frames };
+            bytes += waiting.frame.len();
+            frames.push(waiting.frame);
         }
     }
 

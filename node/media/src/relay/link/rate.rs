@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!           ┌─ a queue ─────▶ Drain: half the rate   it shrinks? the estimate falls; otherwise the delay is normal
-//!  Steady ──┼─ loss ────────▶ Ease: a tenth less     it halves?  the estimate falls; otherwise the loss is inherent
+//!  Steady ──┼─ loss ────────▶ Ease: a tenth less     it ends?    the estimate falls; otherwise the loss is inherent
 //!           └─ lacks room ──▶ Probe: a quarter more  the estimate rises to what has arrived
 //! ```
 //!
@@ -17,6 +17,8 @@ use super::samples::{Sample, Samples, Span, deviation};
 
 /// The lowest estimate. Speech is sent in any case.
 const MIN_RATE: f64 = 50_000.0;
+/// The lowest rate at which a link without a limit catches up.
+const MIN_CATCH_UP: f64 = 10_000_000.0;
 /// The share of the delivered rate that is used: on a path of our own, and for `SHARED_FOR` after others have filled it.
 const USED: (f64, f64) = (0.95, 0.88);
 const SHARED_FOR: f64 = 10.0;
@@ -64,6 +66,13 @@ struct Probing {
 enum Phase {
     #[default]
     Steady,
+    /// Most of this traffic is missing. The next sample shows whether it is lost.
+    Flood(Span),
+    /// Sends what has waited for overdue reports.
+    CatchUp {
+        rate: f64,
+        until: f64,
+    },
     Drain {
         delivered: f64,
         until: f64,
@@ -96,6 +105,8 @@ pub(super) struct Rate {
     was_lossy: bool,
     loss: f64,
     inherent_loss: f64,
+    /// The average rate of what never waits.
+    speech: f64,
     probe_at: f64,
     raised_at: Option<f64>,
     is_policed: bool,
@@ -112,7 +123,7 @@ impl Rate {
 
     /// The recent loss.
     pub(super) const fn loss(&self) -> f64 {
-        self.loss
+        self.loss.max(0.0)
     }
 
     /// The rate at which to send now.
@@ -121,9 +132,14 @@ impl Rate {
         match self.phase {
             Phase::Drain { delivered, until, .. } if now < until => lowered(delivered / 2.0),
             Phase::Drain { delivered, .. } | Phase::Ease { delivered, .. } => lowered(delivered * EASED),
-            Phase::Probe { rate, until } if now < until => Some(rate),
-            Phase::Probe { .. } | Phase::Steady => self.estimate,
+            Phase::Flood(span) => lowered(span.delivered_rate(self.inherent_loss) * EASED),
+            Phase::Probe { rate, until } | Phase::CatchUp { rate, until } if now < until => Some(rate),
+            Phase::Probe { .. } | Phase::CatchUp { .. } | Phase::Steady => self.estimate,
         }
+    }
+
+    pub(super) fn has_inherent_loss(&self) -> bool {
+        self.inherent_loss.max(self.loss) > EXCESS_LOSS
     }
 
     pub(super) fn has_queue(&self) -> bool {
@@ -143,11 +159,17 @@ impl Rate {
     pub(super) const fn test(&self) -> Option<(f64, f64)> {
         match self.phase {
             Phase::Drain { until, .. } | Phase::Probe { until, .. } => Some((self.since, until)),
-            Phase::Ease { .. } | Phase::Steady => None,
+            Phase::Ease { .. } | Phase::Flood(_) | Phase::CatchUp { .. } | Phase::Steady => None,
         }
     }
 
-    /// Handles the rate that the link would need for everything, or the operator's limit if that is lower.
+    /// Adds bits that have not waited to their average rate, and returns that.
+    pub(super) fn handle_speech(&mut self, bits: f64, elapsed: f64) -> f64 {
+        self.speech += (bits / elapsed - self.speech) * elapsed.min(1.0);
+        self.speech
+    }
+
+    /// Handles the rate that the link would need for everything, and the highest estimate worth probing for.
     pub(super) fn handle_demand(&mut self, now: f64, demand: f64, cap: f64) {
         if !matches!(self.phase, Phase::Steady) && now > self.since + TEST_TIMEOUT {
             self.enter(now, Phase::Steady);
@@ -175,18 +197,30 @@ impl Rate {
         }
     }
 
-    /// `ends_silence` says that reports were overdue.
-    pub(super) fn handle_sample(&mut self, now: f64, sample: Sample, ends_silence: bool) {
+    /// `silence` says for how long reports were overdue.
+    pub(super) fn handle_sample(&mut self, now: f64, sample: Sample, silence: Option<f64>) {
         let since_last = self.samples.latest().map(|last| Span(last, sample));
         if !self.samples.push(now, sample) {
             return;
         }
         // An outage loses everything, whereas a flooded path goes on delivering what it can.
-        let is_flooded = |span: &Span| span.0.outages == span.1.outages && 1.0 - span.loss() < FLOODED;
-        let has_waited = ends_silence || self.has_queue();
-        if let Some(span) = since_last.filter(|span| has_waited && span.lost() >= WINDOW.2 && is_flooded(span)) {
-            self.lower(now, span.delivered_rate(self.inherent_loss) * self.used(now));
-            return self.enter(now, Phase::Steady);
+        let is_flooded =
+            |span: &Span| span.0.outages == span.1.outages && span.lost() >= WINDOW.2 && 1.0 - span.loss() < FLOODED;
+        if let Phase::Flood(first) = self.phase
+            && sample.arrived_at() >= first.1.arrived_at() + QUEUE
+        {
+            // A marker can overtake the video on other flows, which then only seems lost.
+            if Span(first.0, sample).lost() >= first.lost() * OVERLOADED {
+                self.lower(now, first.delivered_rate(self.inherent_loss) * self.used(now));
+            }
+            self.enter(now, Phase::Steady);
+        }
+        if let Some(span) = since_last.filter(|span| (silence.is_some() || self.has_queue()) && is_flooded(span)) {
+            return self.enter(now, Phase::Flood(span));
+        }
+        if let Some(length) = silence.filter(|_| !self.has_pace()) {
+            let rate = 2.0 * self.samples.span(0.0, sample.sent_at()).map_or(0.0, Span::sent_rate);
+            self.enter(now, Phase::CatchUp { rate: rate.max(MIN_CATCH_UP), until: now + length });
         }
         self.shared_delay =
             if now < self.shared_until { self.shared_delay.max(sample.delay()) } else { sample.delay() };
@@ -203,21 +237,16 @@ impl Rate {
             Phase::Drain { delivered, until, is_certain } if sample.sent_at() >= until + DRAIN.1 => {
                 self.end_drain(now, delivered, until, is_certain);
             }
-            Phase::Ease { delivered, loss } if let Some(window) = window => {
-                if window.loss() < self.inherent_loss.midpoint(loss) {
-                    self.lower_for_loss(now, delivered);
-                } else {
-                    self.inherent_loss = loss.midpoint(window.loss());
-                    self.loss = self.inherent_loss;
-                }
-                self.enter(now, Phase::Steady);
-            }
+            Phase::Ease { delivered, loss } => self.judge_ease(now, delivered, loss),
             Phase::Probe { rate, until } if sample.sent_at() >= until => self.end_probe(now, rate, sample.sent_at()),
-            Phase::Drain { .. } | Phase::Ease { .. } | Phase::Probe { .. } => {}
+            Phase::CatchUp { until, .. } if now >= until => self.enter(now, Phase::Steady),
+            Phase::Drain { .. } | Phase::Probe { .. } | Phase::Flood(_) | Phase::CatchUp { .. } => {}
         }
     }
 
     fn enter(&mut self, now: f64, phase: Phase) {
+        let (estimate, loss, is_shared) = (self.estimate, self.inherent_loss, now < self.shared_until);
+        tracing::debug!(?phase, estimate, loss, is_shared, self.is_policed, "a link's rate control has a new phase");
         (self.phase, self.since) = (phase, now);
     }
 
@@ -239,6 +268,11 @@ impl Rate {
 
     fn used(&self, now: f64) -> f64 {
         if now < self.shared_until { USED.1 } else { USED.0 }
+    }
+
+    /// Whether so little video is being sent that a test would only measure the speech.
+    fn is_quiet(&self, rate: f64) -> bool {
+        self.estimate.is_none() && rate < 2.0 * (self.speech + MIN_RATE)
     }
 
     fn has_less_than_tcp(&self, now: f64, latest: Sample) -> bool {
@@ -273,20 +307,40 @@ impl Rate {
         let queues: Vec<f64> = self.samples.between(self.since, f64::MAX).map(|one| self.samples.queue(one)).collect();
         let (before, lowest) =
             (queues.first().copied().unwrap_or(0.0), queues.iter().copied().fold(f64::MAX, f64::min));
-        // Speech is never held back, so the rate may not have fallen.
+        // Speech is never held back, so the rate may not have fallen. Then only a queue that grows shows congestion.
         let is_void =
             self.samples.span(self.since, until + 0.01).is_none_or(|span| span.sent_rate() > OVERLOADED * delivered);
+        let has_grown = queues.last().is_some_and(|last| *last > before + QUEUE / 2.0);
         if before < QUEUE / 2.0 {
             // The queue has gone by itself, so the path carries the average, and only bursts need pacing.
             let average = self.samples.span(0.0, self.since).map_or(0.0, Span::sent_rate);
-            self.lower(now, (delivered * self.used(now)).max(average * AMPLE.0));
-        } else if is_certain || is_void || lowest < QUEUE / 2.0 || before - lowest >= QUEUE {
+            if delivered > average * AMPLE.0 && !self.is_quiet(delivered) {
+                self.lower(now, delivered * self.used(now));
+            }
+        } else if is_certain || if is_void { has_grown } else { lowest < QUEUE / 2.0 || before - lowest >= QUEUE } {
             self.lower(now, delivered * self.used(now));
             self.drained_to = Some(lowest);
         } else {
             self.samples.raise_base(lowest);
             self.shared_until = now + SHARED_FOR;
         }
+        self.enter(now, Phase::Steady);
+    }
+
+    /// The loss was congestion if two thirds of it are gone, over so many packets that this is no chance.
+    fn judge_ease(&mut self, now: f64, delivered: f64, loss: f64) {
+        let Some(span) = self.samples.span(self.since, f64::MAX) else { return };
+        let excess = loss - self.inherent_loss;
+        let packets = span.packets().max(WINDOW.2 / excess);
+        if span.lost() > (self.inherent_loss + excess / 3.0) * packets && span.duration() >= WINDOW.0 {
+            self.inherent_loss = loss.midpoint(span.loss());
+            self.loss = self.inherent_loss;
+        } else if span.packets() >= packets && span.duration() >= WINDOW.0 {
+            self.lower_for_loss(now, delivered);
+        } else {
+            return;
+        }
+        self.restart_window();
         self.enter(now, Phase::Steady);
     }
 
@@ -324,17 +378,20 @@ impl Rate {
     /// An outage spoils one window, but rarely two.
     fn judge_loss(&mut self, now: f64, window: Span) {
         let (loss, inherent) = (window.loss(), self.inherent_loss);
-        let is_lossy = loss > inherent + EXCESS_LOSS + 2.0 * deviation(inherent, window.packets());
+        let tolerated = inherent + EXCESS_LOSS;
+        let is_lossy = loss > tolerated + 2.0 * deviation(tolerated, window.packets());
         if !is_lossy {
             let weight = (window.packets() / LOSS_MEMORY.0).max(window.duration() / LOSS_MEMORY.1).min(1.0);
             self.loss += (loss - self.loss) * weight;
-            self.inherent_loss = inherent.min(1.5 * self.loss);
+            self.inherent_loss = inherent.min(1.5 * self.loss());
         }
         if std::mem::replace(&mut self.was_lossy, is_lossy) && is_lossy {
             let delivered = window.delivered_rate(inherent);
             if 1.0 - loss < OVERLOADED {
                 self.lower_for_loss(now, delivered);
                 self.enter(now, Phase::Steady);
+            } else if self.is_quiet(delivered) {
+                (self.loss, self.inherent_loss) = (loss, loss);
             } else if !self.has_less_than_tcp(now, window.1) {
                 self.restart_window();
                 self.enter(now, Phase::Ease { delivered, loss });

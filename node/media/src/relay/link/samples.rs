@@ -51,8 +51,9 @@ impl Span {
         super::to_f64(self.1.sent.packets.saturating_sub(self.0.sent.packets))
     }
 
+    /// Negative if packets from before have arrived late.
     pub(super) fn lost(self) -> f64 {
-        (self.packets() - super::to_f64(self.1.received.packets.saturating_sub(self.0.received.packets))).max(0.0)
+        self.packets() - super::to_f64(self.1.received.packets.saturating_sub(self.0.received.packets))
     }
 
     pub(super) fn loss(self) -> f64 {

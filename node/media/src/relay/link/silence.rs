@@ -4,7 +4,7 @@
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
-/// How much later than the last report the next may be. It allows for two that are lost, and is short enough that Raft's
+/// How much later than the last report the next may be. On a busy link it allows for two that are lost. It is short enough that Raft's
 /// leader is not replaced.
 const OVERDUE: Duration = Duration::from_millis(100);
 /// How many markers are remembered.
@@ -23,6 +23,11 @@ pub(super) struct Silence {
 impl Silence {
     pub(super) fn has_begun(&self, now: Instant) -> bool {
         self.from.is_some_and(|from| from <= now)
+    }
+
+    /// For how long reports have been overdue.
+    pub(super) fn length(&self, now: Instant) -> Option<Duration> {
+        now.checked_duration_since(self.from?)
     }
 
     pub(super) fn handle_marker(&mut self, now: Instant) {

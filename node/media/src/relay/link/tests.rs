@@ -5,7 +5,7 @@ use plenary_model::{RoomId, SessionId, Source, TrackId};
 use uuid::Uuid;
 
 use super::*;
-use crate::layer::LayerId;
+use crate::layer::{LayerId, LayerShape};
 use crate::message::{Lane, Message};
 use crate::testing::{audio, start};
 
@@ -115,6 +115,62 @@ fn neither_the_screen_nor_the_messages_of_a_room_hold_up_another() {
     assert_eq!(sender.run(Duration::from_millis(400)), [(OTHER_ROOM, 0)]);
     sender.run(Duration::from_secs(3));
     assert_eq!(sender.sent.iter().filter(|frame| matches!(frame, Frame::Message { .. })).count(), 20);
+}
+
+#[test]
+fn reliable_messages_pass_while_speech_fills_the_link() {
+    let mut sender = Sender::narrow();
+    sender.link.set_cap(Some(10_000));
+    sender
+        .push(&Frame::Message { room: room(CAMERA), message: Message { lane: Lane::Reliable, contents: [1].into() } });
+    for sequence in 0..20 {
+        sender.push(&Frame::Media { handle: MICROPHONE, packet: audio(sequence, 0, sender.now) });
+        assert_eq!(sender.run(Duration::from_millis(20)), [(MICROPHONE, sequence)]);
+    }
+    assert!(matches!(sender.sent[..], [Frame::Message { .. }]), "{:?}", sender.sent);
+}
+
+#[test]
+fn the_burst_of_a_screen_does_not_pause_it() {
+    let mut sender = Sender::narrow();
+    sender.link.set_cap(Some(1_000_000));
+    let shapes = vec![LayerShape { bitrate: 3_000_000, active: true, ..LayerShape::default() }];
+    for handle in [CAMERA, SCREEN] {
+        sender.push(&Frame::Shapes { room: room(handle), track: layer(handle).track, shapes: shapes.clone() });
+    }
+    sender.run(Duration::from_secs(1));
+    let paused = |frame: &Frame| {
+        let Frame::Shapes { track, shapes, .. } = frame else { return None };
+        shapes[0].is_withheld.then_some(track.source)
+    };
+    assert_eq!(Vec::from_iter(sender.sent.iter().filter_map(paused)), [Source::Camera]);
+}
+
+/// The link after a second at 8 Mbit/s, a report that is 150 ms late and lacks `missing[0]` packets, and one that lacks
+/// `missing[1]`.
+fn after_a_stall(missing: [u64; 2]) -> LinkCondition {
+    let mut sender = Sender::narrow();
+    sender.link.set_cap(None);
+    for step in 0..27 {
+        let lacks = step.max(24_usize) - 24;
+        for packet in 0..40 {
+            sender.video(CAMERA, 1 + 40 * step as u64 + packet, step as u64, false);
+        }
+        let sent = sender.link.sent;
+        sender.run(Duration::from_millis(40));
+        let (delay, lost) = [(0, 0), (150_000, missing[0]), (150_000, missing[1])][lacks];
+        let received =
+            Tally { time: sent.time + delay, packets: sent.packets - lost, bytes: sent.bytes - 1_100 * lost };
+        let report = Datagram::Report { sent, received, outages: 0 }.encode();
+        sender.link.handle_incoming(sender.now, Reliability::Datagram, report.into());
+    }
+    sender.link.condition()
+}
+
+#[test]
+fn video_that_a_marker_has_overtaken_is_not_lost() {
+    assert_eq!(after_a_stall([30, 0]).estimate, None);
+    assert!(after_a_stall([30, 40]).estimate.is_some());
 }
 
 #[test]

@@ -26,6 +26,8 @@ const QUEUED: Duration = Duration::from_millis(250);
 const FAILED_STEP: (Duration, f64) = (Duration::from_secs(8), 30.0);
 /// A layer whose bitrate is within these factors of its limit is taken to follow it.
 const AT_LIMIT: Range<f64> = 0.75..1.3;
+/// A screen with one layer costs at most this part of its room's even share, unless that is under so many bit/s.
+const SCREEN_SHARE: (f64, f64) = (0.8, 100_000.0);
 /// A track's share is passed on when it has changed by this much.
 const MIN_CHANGE: f64 = 0.08;
 
@@ -133,8 +135,16 @@ impl Tracks {
         let mut tracks: Vec<(RoomId, TrackId, &mut Track)> =
             self.by_id.iter_mut().map(|((room, id), track)| (*room, *id, track)).collect();
         tracks.iter_mut().for_each(|(.., track)| track.update_costs(now));
+        let even =
+            available.map(|available| available / super::to_f64(tracks.chunk_by(|one, next| one.0 == next.0).count()));
+        for (.., track) in tracks.iter_mut().filter(|(_, id, _)| is_screen(*id)) {
+            // A change of slides is a burst. It waits in the queue, where it can't take more than its room's share.
+            if let ([only], Some(even)) = (&mut track.costs[..], even) {
+                only.bitrate = only.bitrate.min(to_bits((even * SCREEN_SHARE.0).max(SCREEN_SHARE.1)));
+            }
+        }
         tracks.sort_by_key(|(room, id, track)| (*room, !is_screen(*id), std::cmp::Reverse(track.wanted)));
-        let demand = tracks.iter().map(|(.., track)| track.demand()).sum();
+        let demand = margin + tracks.iter().map(|(.., track)| track.demand()).sum::<f64>();
         let shares = available.map(|available| {
             let mut rooms: BTreeMap<RoomId, Demand<'_>> = BTreeMap::new();
             for (room, id, track) in &tracks {
@@ -202,7 +212,11 @@ impl Track {
         let steady = self.nominal.filter(|_| self.is_at_limit());
         self.costs.clear();
         for ((layer, shape), handle) in (0..=self.wanted).zip(&self.shapes).zip(self.handles) {
-            let mut bitrate = if shape.bitrate == 0 { 0 } else { shape.bitrate.saturating_add(beside) };
+            let mut bitrate = if shape.bitrate == 0 && shape.alternative.is_none() {
+                0
+            } else {
+                shape.bitrate.saturating_add(beside)
+            };
             if let Some((nominal, even)) = steady.filter(|_| layer == highest) {
                 bitrate = to_bits(nominal.max(even.min(bitrate.into())));
             }
@@ -219,7 +233,9 @@ impl Track {
 
     /// What the track would take of an unlimited link. A publisher at its limit may want more.
     fn demand(&self) -> f64 {
-        self.cost(Grant::All).max(self.bits.filter(|_| self.is_at_limit()).unwrap_or(0.0))
+        let measured = self.shapes.get(usize::from(self.wanted)).filter(|_| self.costs.len() == 1);
+        let measured = measured.map_or(0.0, |shape| shape.bitrate.into());
+        self.cost(Grant::All).max(measured).max(self.bits.filter(|_| self.is_at_limit()).unwrap_or(0.0))
     }
 
     fn is_at_limit(&self) -> bool {

@@ -133,3 +133,15 @@ fn a_lost_link_needs_no_patience() {
     pulled.choose();
     assert_eq!(pulled.numbers(), [2, 1]);
 }
+
+#[test]
+fn a_parent_that_has_paused_the_track_is_not_bypassed() {
+    let mut pulled = Pulled::new(PLAN);
+    for (is_paused, nodes) in [(true, vec![2]), (false, vec![2, 1])] {
+        assert!(pulled.uplinks.handle_pause(pulled.now, PARENT, is_paused));
+        assert_eq!(pulled.uplinks.poll_timeout(pulled.now, &PLAN), (!is_paused).then(|| pulled.now + SILENCE_TIMEOUT));
+        pulled.now += 10 * SILENCE_TIMEOUT;
+        pulled.choose();
+        assert_eq!(pulled.numbers(), nodes);
+    }
+}

@@ -42,7 +42,8 @@ pub(super) fn relays(state: &State, surveys: &Surveys) -> Vec<RelayStatus> {
     };
     let mut all: BTreeMap<(NodeId, NodeId), RelayStatus> = BTreeMap::new();
     for (from, survey) in surveys {
-        for link in survey.iter().flat_map(|survey| &survey.links).filter(|link| state.node(link.peer).is_some()) {
+        let links = survey.iter().flat_map(|survey| &survey.links);
+        for link in links.filter(|link| !link.is_idle() && state.node(link.peer).is_some()) {
             let (round_trip_ms, loss_percent) = (link.round_trip_ms, link.loss_percent);
             let (condition, up) = (link.condition(), Some(round_trip_ms.is_some()));
             all.insert(
@@ -54,7 +55,8 @@ pub(super) fn relays(state: &State, surveys: &Surveys) -> Vec<RelayStatus> {
     let is_live = |one: &&Meeting| matches!(one.status, MeetingStatus::Live | MeetingStatus::Paused);
     for relay in state.meetings().filter(is_live).flat_map(|meeting| topology::relays(state, meeting, surveys)) {
         let (from, to) = (relay.from, relay.to);
-        all.entry((from, to)).or_insert_with(|| unmeasured(from, to)).publishers += relay.publishers;
+        let unlisted = RelayStatus { condition: relay.condition, up: relay.up, ..unmeasured(from, to) };
+        all.entry((from, to)).or_insert(unlisted).publishers += relay.publishers;
     }
     all.into_values().collect()
 }

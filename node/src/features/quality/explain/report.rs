@@ -20,7 +20,8 @@ use crate::features::quality::survey::{Share, Survey};
 /// The maximum number of names or meetings in one message.
 const LISTED_MAX: usize = 5;
 
-/// The links that are down, lossy or full, by their sending and receiving nodes.
+/// The links that are down, lossy or full, by their sending and receiving nodes. The idle ones are down only if a
+/// meeting uses them.
 type BadRelays<'s> = BTreeMap<(NodeId, NodeId), &'s LinkQuality>;
 
 pub(super) fn explanation(
@@ -54,7 +55,10 @@ pub(super) fn explanation(
     for (ends, link) in bad {
         if meeting.as_ref().is_none_or(|one| one.summary.bad_relays.contains(&ends)) {
             let carried = live_meetings.iter().filter(|one| one.bad_relays.contains(&ends));
-            problems.push(bad_relay(ends, link, carried.map(|one| one.id.to_string()).collect()));
+            let carried: Vec<String> = carried.map(|one| one.id.to_string()).collect();
+            if !link.is_idle() || meeting.is_some() || !carried.is_empty() {
+                problems.push(bad_relay(state, ends, link, carried));
+            }
         }
     }
     problems.extend(past.into_iter().flatten());
@@ -109,7 +113,7 @@ fn meeting(
     }
     let history = MeetingQuality::with_unreported(state, record, now, unreported);
     let past = history.bad_links().filter(|(link, _)| !summary.bad_relays.contains(&link.ends()));
-    let past = past.map(|(link, time)| past_bad_relay(&link, &time)).collect();
+    let past = past.map(|(link, time)| past_bad_relay(state, &link, &time)).collect();
     let mut quality: Vec<QualitySummary> = history.summaries(None).collect();
     quality.sort_by_key(|one| (one.rating, !one.ongoing));
     let mut former = BTreeMap::new();
@@ -187,26 +191,21 @@ fn overloads(state: &State, id: Option<MeetingId>, node: NodeId, survey: &Survey
 }
 
 /// A link that is down, lossy or full now. `meetings` are those that use it.
-fn bad_relay((from, to): (NodeId, NodeId), link: &LinkQuality, meetings: Vec<String>) -> Trouble {
-    let (fault, advice) = match link.bad.filter(|_| link.condition() != RelayCondition::Down) {
-        Some(bad) => (links::present_fault(&bad), links::advice(&bad)),
-        None => (
-            format!("link from node {from} to node {to} is down"),
-            "check that both nodes run, and allow UDP between their `media_link.advertise` addresses".to_owned(),
-        ),
-    };
+fn bad_relay(state: &State, (from, to): (NodeId, NodeId), link: &LinkQuality, meetings: Vec<String>) -> Trouble {
+    let bad = link.bad.filter(|_| link.condition() != RelayCondition::Down).unwrap_or_else(|| links::down(from, to));
+    let (fault, advice) = (links::present_fault(&bad), links::advice(state, &bad));
     let carries = list(meetings).map(|meetings| format!(" It carries {meetings}.")).unwrap_or_default();
     let message = format!("The {fault}. This affects everyone on node {to} who receives media over it.{carries}");
     Trouble { kind: TroubleKind::BadRelay, node: Some(from), worker: None, message, advice: sentence(&advice) }
 }
 
-fn past_bad_relay(link: &BadLink, time: &str) -> Trouble {
+fn past_bad_relay(state: &State, link: &BadLink, time: &str) -> Trouble {
     Trouble {
         kind: TroubleKind::PastBadRelay,
         node: Some(link.from),
         worker: None,
-        message: format!("The {} {time}, while it carried this meeting.", links::past_fault(link)),
-        advice: sentence(&links::advice(link)),
+        message: format!("The {} {time}, while this meeting used it.", links::past_fault(link)),
+        advice: sentence(&links::advice(state, link)),
     }
 }
 

@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::report::explanation;
 use super::view::TroubleKind;
 use super::*;
-use crate::features::quality::links::LinkQuality;
+use crate::features::quality::links::{self, LinkQuality};
 use crate::features::quality::survey::{Count, Share, WorkerLoad};
 
 fn meeting(n: u128) -> MeetingId {
@@ -37,7 +37,7 @@ fn state() -> State {
         let addresses = NodeAddresses { http: address, control: address, media_link: address };
         apply(
             &mut state,
-            Command::RegisterNode { node, addresses, workers: 2, zone: String::new(), version: String::new() },
+            Command::RegisterNode { node, addresses, workers: 2, zone: format!("zone-{node}"), version: String::new() },
         );
     }
     for n in [1, 2] {
@@ -69,7 +69,8 @@ fn survey(load_percent: u8, peer: u64, loss: u32) -> Survey {
         peer: to,
         round_trip_ms: Some(1.5),
         loss_percent: Some(f64::from(loss) / 10.0),
-        is_needed: true,
+        is_needed: Some(true),
+        stays_down: false,
         is_at_limit: false,
         bad: (loss > 0).then_some(BadLink { from, to, loss_permille: Some(loss), full_at_kbps: None }),
     };
@@ -183,4 +184,30 @@ fn a_link_in_the_history_is_named_unless_it_is_still_bad() {
     let fault = "The link from node 1 to node 2 was full at 4000 kbit/s from 00:01 to 00:03 UTC";
     assert!(past.message.starts_with(fault), "{past:?}");
     assert_eq!(problems(100).iter().map(|one| one.kind).collect::<Vec<_>>(), [TroubleKind::BadRelay]);
+}
+
+#[test]
+fn a_closed_link_of_the_previous_release_is_down_only_if_a_meeting_uses_it() {
+    let closed = |peer: u64| -> LinkQuality {
+        serde_json::from_value(serde_json::json!({ "peer": peer, "round_trip_ms": null, "loss_percent": null }))
+            .unwrap()
+    };
+    let surveys = || [Ok(Survey { links: vec![closed(2), closed(3)], ..survey(20, 2, 0) }), Ok(survey(20, 1, 0))];
+    for id in [None, Some(meeting(2))] {
+        let all = explained(true, surveys(), id);
+        let [relay] = &all.problems[..] else { panic!("{:?}", all.problems) };
+        assert!(relay.message.starts_with("The link from node 1 to node 2 is down."), "{relay:?}");
+    }
+    let relays = relays::relays(&state(), &(1..).map(NodeId::new).zip(surveys()).collect());
+    assert_eq!(Vec::from_iter(relays.iter().map(|one| one.condition)), [RelayCondition::Down, RelayCondition::Up]);
+}
+
+#[test]
+fn a_limit_is_advised_only_between_zones() {
+    let advises_limit = |to| {
+        let full =
+            BadLink { from: NodeId::new(1), to: NodeId::new(to), loss_permille: None, full_at_kbps: Some(4_000) };
+        links::advice(&state(), &full).contains("just below the total rate between the two zones")
+    };
+    assert_eq!([advises_limit(2), advises_limit(1)], [true, false]);
 }

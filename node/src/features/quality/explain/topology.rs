@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plenary_directory::model::{Meeting, MeetingId, NodeId, RoomId, Session};
+use plenary_directory::model::{Meeting, MeetingId, NodeId};
 use plenary_directory::state::State;
-use plenary_media::relay::Cascade;
 
 use super::Surveys;
 use super::view::{Relay, ServingNode, ServingWorker};
 use crate::features::quality::links::LinkQuality;
+use crate::workers::reconciler::hops::hops;
 
 /// The nodes that get media of a meeting, or are reserved for it while it is empty.
 pub(super) fn serving_nodes(state: &State, id: MeetingId) -> BTreeSet<NodeId> {
@@ -97,21 +97,9 @@ fn workers(state: &State, id: MeetingId, node: NodeId, surveys: &Surveys) -> Vec
 
 /// The sending and receiving nodes in the cascades of all rooms of a meeting, with their numbers of publishers.
 pub(in crate::features::quality) fn routes(state: &State, meeting: &Meeting) -> BTreeMap<(NodeId, NodeId), u32> {
-    let mut rooms: BTreeMap<RoomId, Vec<&Session>> = BTreeMap::new();
-    for one in state.connected(meeting.id) {
-        rooms.entry(one.room.unwrap_or(meeting.room)).or_default().extend(&one.session);
-    }
     let mut publishers: BTreeMap<(NodeId, NodeId), u32> = BTreeMap::new();
-    for (room, sessions) in rooms {
-        let audience = state.audience_nodes(meeting.id).filter(|_| room == meeting.room);
-        let listeners = state.listeners(meeting.id).filter(|(of, _)| *of == room).map(|(_, node)| node);
-        let nodes: BTreeSet<NodeId> = sessions.iter().map(|open| open.node).chain(audience).chain(listeners).collect();
-        let cascade = Cascade::new(nodes.iter().filter_map(|id| Some((*id, state.node(*id)?.zone.clone()))).collect());
-        for session in sessions.iter().filter(|open| open.tracks.iter().any(|track| !track.muted)) {
-            for to in nodes.iter().filter(|node| **node != session.node) {
-                *publishers.entry((cascade.parent(session.id, session.node, *to), *to)).or_default() += 1;
-            }
-        }
+    for (ends, _) in hops(state, meeting, |_| true) {
+        *publishers.entry(ends).or_default() += 1;
     }
     publishers
 }

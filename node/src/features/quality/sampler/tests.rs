@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use plenary_directory::model::QualityProblem;
 use plenary_media::stats::{DirectionStats, PathStats};
 use uuid::Uuid;
 
@@ -13,6 +12,7 @@ struct Bench {
     sampler: Sampler,
     seconds: i64,
     load_percent: u8,
+    stores_relays: bool,
     bad_links: Vec<BadLink>,
     sessions: Vec<QualityStats>,
 }
@@ -35,6 +35,7 @@ impl Bench {
             sampler: Sampler::default(),
             seconds: 0,
             load_percent: 10,
+            stores_relays: true,
             bad_links: Vec::new(),
             sessions: (0..sessions).map(session).collect(),
         }
@@ -50,7 +51,8 @@ impl Bench {
             SessionReading { meeting, opened_at, bad_links: self.bad_links.clone(), stats: *stats }
         };
         let sessions = self.sessions.iter_mut().map(read).collect();
-        let reading = Reading { worker: 0, load_percent: self.load_percent, sessions };
+        let reading =
+            Reading { worker: 0, load_percent: self.load_percent, stores_relays: self.stores_relays, sessions };
         self.sampler.handle_reading(Timestamp::from_millis(self.seconds * 1000), NodeId::new(1), reading, false);
     }
 
@@ -183,6 +185,31 @@ fn speech_that_a_relay_loses_is_a_problem_of_the_listener() {
         bench.problems() == [QualityProblem::RelayLoss]
     });
     assert_eq!(has_problem, [false, true, true, false]);
+}
+
+#[test]
+fn relay_loss_makes_a_session_poor_only_behind_a_bad_link() {
+    let mut bench = Bench::new(1);
+    (bench.sessions[0].relayed_audio.packets, bench.sessions[0].relayed_audio.lost) = (250, 10);
+    bench.sample(0);
+    let problems = [false, true, false].map(|has_bad_link| {
+        bench.sampler.confirm_relay_loss(|_| has_bad_link);
+        bench.sampler.sessions().flat_map(|one| bench.sampler.problems(one)).count()
+    });
+    assert_eq!(problems, [0, 1, 0]);
+}
+
+#[test]
+fn relay_loss_from_before_the_cluster_could_store_it_is_in_no_period() {
+    let mut bench = Bench::new(1);
+    let samples = [(false, 100), (false, 100), (true, 0)].map(|(stores_relays, lost)| {
+        bench.stores_relays = stores_relays;
+        bench.sessions[0].relayed_audio.packets += 250;
+        bench.sessions[0].relayed_audio.lost += lost;
+        bench.sample(0);
+        (bench.sampler.sessions().next().unwrap().latest.relayed_audio.packets, bench.problems().len())
+    });
+    assert_eq!(samples, [(0, 0), (0, 0), (250, 0)]);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 
 use plenary_directory::model::{
-    Device, NodeAddresses, ParticipantId, PublishedTrack, Role, SessionId, Source, Timestamp,
+    Device, NodeAddresses, ParticipantId, PublishedTrack, Role, RoomId, SessionId, Source, Timestamp,
 };
 use plenary_directory::state::{Applied, Command, NewMeeting, Proposal, ProposalId};
 use uuid::Uuid;
@@ -115,4 +115,16 @@ fn a_publisher_counts_once_for_a_zone_with_viewers_on_two_nodes() {
         apply(&mut state, Command::SetAudience { meeting: MEETING, node, node_epoch, size: 100 });
     }
     assert_eq!(Vec::from_iter(limits(eu).weights(&state).into_values()), [VIDEO_WEIGHT]);
+}
+
+#[test]
+fn a_paused_meeting_has_no_hops() {
+    let (mut state, [eu, us]) = cluster(["eu", "us"]);
+    join(&mut state, eu, &[(Source::Camera, false)]);
+    join(&mut state, us, &[(Source::Camera, true)]);
+    let ends =
+        |state: &State| Vec::from_iter(hops(state, state.meeting(MEETING).unwrap(), |_| true).map(|(ends, _)| ends));
+    assert_eq!(ends(&state), [(eu, us)]);
+    apply(&mut state, Command::PauseMeeting { meeting: MEETING, paused: true });
+    assert!(ends(&state).is_empty());
 }
