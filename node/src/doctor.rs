@@ -114,6 +114,9 @@ struct Examination {
     /// The release of the time zone database that the node uses.
     #[serde(default = "time_zones::unreported_version")]
     time_zone_rules: String,
+    /// Its `media_link.zone_limits_mbps`. Release 0.6.0 has none.
+    #[serde(default)]
+    zone_limits_mbps: BTreeMap<String, u32>,
 }
 
 impl Doctor {
@@ -125,6 +128,7 @@ impl Doctor {
         let files = within_timeout(files::CHECK, self.check_files());
         let (own, answers, files) = join!(self.examine(), join_all(others.iter().map(ask)), files);
         let (mut findings, mut links, mut rules) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let mut limits = BTreeMap::new();
         for (node, answer) in [(status.node, Ok(own))].into_iter().chain(answers) {
             match answer {
                 Ok(examination) => {
@@ -132,6 +136,7 @@ impl Doctor {
                     links.extend(examination.links);
                     status.wrong_clocks.extend(examination.wrong_clocks);
                     rules.insert(node, examination.time_zone_rules);
+                    limits.insert(node, examination.zone_limits_mbps);
                 }
                 Err(error) => {
                     let responds = links.iter().any(|link: &Link| link.reaches_control_of(status.node, node));
@@ -141,6 +146,7 @@ impl Doctor {
         }
         findings.extend(time_zones::judge(&rules, self.directory.time()));
         let state = self.directory.read_local();
+        findings.extend(relays::check_limits(&state, limits));
         findings.extend(panics::check(&state, self.directory.time()));
         findings.extend(streams::check(state.streams()));
         findings.extend(jobs::check(&state, &self.config, self.directory.time()));
@@ -181,7 +187,8 @@ impl Doctor {
         let wrong_clocks = self.directory.wrong_clocks().into_iter();
         let wrong_clocks = wrong_clocks.map(|(node, ahead_ms)| WrongClock { node, ahead_ms }).collect();
         let findings = [addresses, certificates, turn, telephone, services, zones, own.concat()].concat();
-        Examination { findings, links, wrong_clocks, time_zone_rules: time_zones::version_in_use() }
+        let zone_limits_mbps = config.media_link.zone_limits_mbps.clone();
+        Examination { findings, links, wrong_clocks, time_zone_rules: time_zones::version_in_use(), zone_limits_mbps }
     }
 
     /// Logs the faults of this node's names and addresses that need no probes.

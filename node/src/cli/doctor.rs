@@ -116,7 +116,8 @@ fn text(report: &Report) -> Result<String, std::fmt::Error> {
         writeln!(text, "ok       {check:<12} {summaries}")?;
     }
     for finding in at(Level::Skipped) {
-        let nodes: String = finding.nodes.iter().map(|node| format!("node {node}: ")).collect();
+        let nodes: Vec<String> = finding.nodes.iter().map(|node| format!("node {node}")).collect();
+        let nodes = if nodes.is_empty() { String::new() } else { format!("{}: ", nodes.join(", ")) };
         writeln!(text, "skipped  {:<12} {nodes}{}", finding.check, finding.summary)?;
     }
     for (level, label) in [(Level::Warning, "WARNING"), (Level::Problem, "PROBLEM")] {

@@ -107,6 +107,9 @@ fn write_quality(text: &mut String, people: &[QualitySummary]) -> fmt::Result {
         one.advice.iter().try_for_each(|advice| writeln!(text, "    To do: {advice}"))?;
     }
     write_omitted(text, poor + fair)?;
+    if fair > 0 {
+        writeln!(text, "  Ratings show how long problems lasted, not how severe they were.")?;
+    }
     let impaired = people.iter().filter(|one| one.rating == Rating::Good && one.cause == Some(Cause::Sender)).count();
     if impaired > 0 {
         writeln!(text, "  With a good connection, but impaired media from those above: {impaired}")?;
@@ -147,6 +150,12 @@ fn write_relays(text: &mut String, relays: &[Relay]) -> fmt::Result {
             RelayCondition::Up => measured,
         };
         writeln!(text, "  node {from} -> node {to}  publishers {publishers}  {link}")?;
+    }
+    if relays.iter().any(|relay| matches!(relay.condition, RelayCondition::Down)) {
+        writeln!(
+            text,
+            "  Speech that is lost while a relay is down counts in the ratings only once media arrives again."
+        )?;
     }
     Ok(())
 }

@@ -38,7 +38,8 @@ pub(super) struct Load {
     /// Token of the user who creates the meetings (`plenary token user`). Not needed when `auth.guest_users` is on.
     #[arg(long, env = "PLENARY_USER_TOKEN", hide_env_values = true)]
     user_token: Option<String>,
-    /// Join this meeting instead of creating new ones. It needs capacity for all participants.
+    /// Join this meeting instead of creating new ones. It needs capacity for all participants. New meetings are
+    /// deleted after the test, so `plenary explain` finds them only while it runs.
     #[arg(long, conflicts_with = "rooms")]
     meeting: Option<String>,
     /// Number of meetings.

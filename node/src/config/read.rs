@@ -149,6 +149,10 @@ impl Reader {
 
     fn number<T: TryFrom<i128>>(&self, least: i128, most: i128) -> Result<T, Fault> {
         let number = scalar::whole_number(&self.text()?, &self.key).map_err(de::Error::custom)?;
+        // Many keys refuse 0 later, so don't suggest it.
+        if number < 0 && least == 0 {
+            return Err(de::Error::custom(format!("{number} must not be negative")));
+        }
         T::try_from(number).map_err(|_| de::Error::custom(format!("{number} must be between {least} and {most}")))
     }
 
@@ -180,14 +184,19 @@ impl Reader {
 
     /// The entries of a section, by field name.
     fn fields(&self, fields: &'static [&'static str]) -> Result<Vec<(String, Entry)>, Fault> {
+        let expected = if fields.is_empty() {
+            "is a table: write it like { \"name\" = value }"
+        } else {
+            "is a section: set its keys"
+        };
         let written = match self.entry.value.clone() {
             Value::Table(entries) => entries,
             Value::Text(text) => match Entry::structured(unquoted(&text), &self.entry.place) {
                 Some(Ok(Value::Table(entries))) => entries,
                 Some(Err(problem)) => return Err(de::Error::custom(problem)),
-                Some(Ok(_)) | None => return Err(de::Error::custom("is a section: set its keys")),
+                Some(Ok(_)) | None => return Err(de::Error::custom(expected)),
             },
-            Value::Literal(_) | Value::List(_) => return Err(de::Error::custom("is a section: set its keys")),
+            Value::Literal(_) | Value::List(_) => return Err(de::Error::custom(expected)),
         };
         let mut entries: BTreeMap<String, Entry> = BTreeMap::new();
         for (name, mut entry) in written {

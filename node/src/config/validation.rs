@@ -48,6 +48,9 @@ impl Config {
             let problem = format!("the limit for \"{zone}\" must be at least 1; for no limit, leave the zone out");
             return Err(invalid("media_link.zone_limits_mbps", &problem));
         }
+        if self.media_link.zone_limits_mbps.keys().any(|zone| zone.trim().is_empty()) {
+            return Err(invalid("media_link.zone_limits_mbps", "a zone's name is empty"));
+        }
         self.check_media()?;
         self.check_http()?;
         self.check_tls()?;

@@ -9,7 +9,7 @@ use aws_lc_rs::hmac;
 use quinn::crypto::rustls::{QuicClientConfig, QuicServerConfig};
 use quinn::{
     AckFrequencyConfig, ClientConfig, Endpoint, EndpointConfig, MtuDiscoveryConfig, ServerConfig, TransportConfig,
-    VarInt,
+    ValidationTokenConfig, VarInt,
 };
 use quinn_proto::HashedConnectionIdGenerator;
 
@@ -92,8 +92,13 @@ pub(crate) fn bind(
 
 /// The settings for incoming connections.
 pub(crate) fn server(crypto: QuicServerConfig, transport: &Arc<TransportConfig>) -> ServerConfig {
+    // An address validation token (RFC 9000 §8.1.3) saves at most a round trip, and quinn logs a warning for one
+    // that is older than those it has seen.
+    let mut tokens = ValidationTokenConfig::default();
+    tokens.sent(0);
     let mut config = ServerConfig::with_crypto(Arc::new(crypto));
     config
+        .validation_token_config(tokens)
         .transport_config(Arc::clone(transport))
         .migration(false)
         .max_incoming(MAX_HANDSHAKES)

@@ -103,8 +103,9 @@ impl Exporter {
             samples.add_with("plenary_media_link_paused_tracks", peer, link.paused_tracks);
             let estimate = link.estimate.map_or_else(|| "+Inf".to_owned(), |bits| (bits / 8).to_string());
             samples.add_with("plenary_media_link_estimate_bytes_per_second", peer, estimate);
-            samples.add_with("plenary_media_link_capped", peer, u8::from(link.is_capped));
-            let bad = measured.iter().find(|one| one.peer == link.peer).and_then(|one| one.bad);
+            let verdict = measured.iter().find(|one| one.peer == link.peer);
+            samples.add_with("plenary_media_link_capped", peer, u8::from(verdict.is_some_and(|one| one.is_at_limit)));
+            let bad = verdict.and_then(|one| one.bad);
             let (loss, full_at) = bad.map(|bad| (bad.loss_permille, bad.full_at_kbps)).unwrap_or_default();
             samples.add_with("plenary_media_link_lossy", peer, u8::from(loss.is_some()));
             samples.add_with("plenary_media_link_full", peer, u8::from(full_at.is_some()));

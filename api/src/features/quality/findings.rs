@@ -35,6 +35,9 @@ const RELAY_FREEZES: u32 = 2;
 /// loss, because it is an average of audio and video over a longer time.
 const SENDER_LOSS_PERMILLE: u32 = 10;
 
+/// The loss that nodes store for a link that is down.
+const DOWN_PERMILLE: u32 = 1000;
+
 /// The symptom that a finding is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -229,22 +232,24 @@ pub(super) fn received_findings(
     findings
 }
 
-/// The bad links in the periods of all participants.
+/// The bad links in the periods of all participants. An outage is a finding of its own.
 pub(super) fn link_findings<'p>(periods: impl Iterator<Item = &'p QualityPeriod>) -> Vec<LinkFinding> {
     let mut measured = Vec::new();
     for period in periods {
         let (from, to, weight) = (period.from, period.to, period.millis());
         measured.extend(period.bad_links.iter().map(|link| LinkFinding { link: *link, from, to, weight }));
     }
-    measured.sort_by_key(|one| (one.link.ends(), one.from));
+    let kind = |one: &LinkFinding| (one.link.ends(), one.link.loss_permille == Some(DOWN_PERMILLE));
+    measured.sort_by_key(|one| (kind(one), one.from));
     measured.dedup_by(|next, known| {
-        let continues = next.link.ends() == known.link.ends() && next.from.millis_since(known.to) <= PAUSE_MS;
+        let continues = kind(next) == kind(known) && next.from.millis_since(known.to) <= PAUSE_MS;
         if continues {
             known.link.absorb(&next.link, [known.weight, next.weight]);
             (known.to, known.weight) = (known.to.max(next.to), known.weight + next.weight);
         }
         continues
     });
+    measured.sort_by_key(|one| (one.link.ends(), one.from));
     measured
 }
 

@@ -113,6 +113,14 @@ fn a_senseless_zone_limit_is_refused_with_its_key_and_zone() {
 }
 
 #[test]
+fn malformed_zone_limits_are_refused_with_the_reason() {
+    for (limits, reason) in [("200", "like { "), ("{ us = -1 }", "negative"), ("{ \"\" = 5 }", "name is empty")] {
+        let error = load(&format!("[media_link]\nzone_limits_mbps = {limits}"), &[]).unwrap_err();
+        assert!(error.contains(reason), "{limits}: {error}");
+    }
+}
+
+#[test]
 fn a_file_means_what_people_type() {
     let cases: &[(&str, Look, &str)] = &[
         ("[media]\nworkers = \"2\"", WORKERS, "2"),

@@ -68,9 +68,14 @@ impl LinkQuality {
         }
     }
 
-    /// What the history of a meeting keeps of this link.
+    /// What the history of a meeting keeps of this link. The history averages consecutive samples of a bad link, so
+    /// the samples in which an outage begins and ends have no fault.
     pub(super) const fn stored(&self, from: NodeId) -> Option<BadLink> {
-        if self.stays_down { Some(down(from, self.peer)) } else { self.bad }
+        match self.round_trip_ms {
+            _ if self.stays_down => Some(down(from, self.peer)),
+            Some(_) => self.bad,
+            None => None,
+        }
     }
 
     pub(super) const fn condition(&self) -> RelayCondition {
@@ -124,7 +129,9 @@ fn judge(from: NodeId, before: Option<&Reading>, now: LinkStats, is_needed: bool
     let loss = permille(lost, added(|link| link.packets_sent));
     let threshold = if before.is_some_and(|old| old.is_lossy) { LOSS_PERMILLE.1 } else { LOSS_PERMILLE.0 };
     let loses = lost >= MIN_LOST && loss >= Some(threshold);
-    let is_lossy = loses && before.is_some_and(|old| old.loses);
+    // Nothing from a sample that ended without a connection confirms a fault.
+    let connected = before.filter(|old| old.stats.up);
+    let is_lossy = loses && connected.is_some_and(|old| old.loses);
 
     let is_unchanged = before.is_some_and(|old| (old.stats.up, old.stats.ups) == (now.up, now.ups));
     // What is dropped for lack of a connection says nothing about the rate.
@@ -135,7 +142,7 @@ fn judge(from: NodeId, before: Option<&Reading>, now: LinkStats, is_needed: bool
     let lacks_rate = overflows
         || now.reduced_tracks + now.paused_tracks > 0
         || added(|link| link.stale_bytes) >= MIN_STALE_BYTES.max(sent_bytes / 20);
-    let is_limited = lacks_rate && before.is_some_and(|old| old.lacks_rate);
+    let is_limited = lacks_rate && connected.is_some_and(|old| old.lacks_rate);
     // The operator's limit sheds video, but fills no queue.
     let is_at_limit = is_limited && now.is_capped && !overflows;
     let sent_rate = sent_bytes * 8 / u64::from(SAMPLE_SECONDS);

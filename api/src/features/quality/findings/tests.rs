@@ -157,6 +157,15 @@ fn a_bad_link_is_found_once_and_does_not_count_against_those_who_stored_it() {
 }
 
 #[test]
+fn an_outage_is_not_averaged_with_the_loss_before_or_after_it() {
+    let found = |periods: [QualityPeriod; 2]| {
+        Vec::from_iter(link_findings(periods.iter()).iter().map(|one| one.link.loss_permille))
+    };
+    assert_eq!(found([sending(0, 16, 100), sending(27, 47, 1000)]), [Some(100), Some(1000)]);
+    assert_eq!(found([sending(0, 16, 1000), sending(27, 47, 100)]), [Some(1000), Some(100)]);
+}
+
+#[test]
 fn a_link_is_not_blamed_for_the_time_between_two_faults() {
     let links = link_findings([sending(3_000, 3_010, 50), sending(0, 10, 100)].iter());
     assert_eq!(Vec::from_iter(links.iter().map(|one| (one.from, one.to))), [(at(0), at(10)), (at(3_000), at(3_010))]);

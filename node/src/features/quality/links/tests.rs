@@ -111,6 +111,17 @@ fn a_link_is_stored_as_down_once_it_has_been_needed_and_closed_for_a_whole_sampl
 }
 
 #[test]
+fn a_sample_without_a_fault_separates_an_outage_from_loss() {
+    let step = |stats: &mut LinkStats, up: bool| {
+        lose(stats, (100, 1_000));
+        (stats.up, stats.rtt_micros) = (up, up.then_some(1_500));
+    };
+    let links = sampled(&[true, true, false, false, true, true], step);
+    let stored = Vec::from_iter(links.into_iter().map(|link| link?.stored(NodeId::new(1))?.loss_permille));
+    assert_eq!(stored, [None, Some(100), None, Some(1000), None, Some(100)]);
+}
+
+#[test]
 fn the_asking_node_judges_only_the_links_of_the_previous_release() {
     let read = |fields: &str| {
         let mut link: LinkQuality = serde_json::from_str(&format!(r#"{{"peer":2,{fields}}}"#)).unwrap();
