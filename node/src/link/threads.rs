@@ -6,39 +6,35 @@ use std::num::NonZero;
 
 use tokio::runtime::{Builder, Handle, Runtime};
 
-/// The number of CPUs per link thread. Media workers get one thread per CPU, as they do more per packet.
-const CPUS_PER_THREAD: usize = 4;
-
 /// The threads of one link.
 #[derive(Debug)]
 pub struct LinkThreads(Option<Runtime>);
 
 impl LinkThreads {
-    /// Starts the threads of the media link.
+    /// Starts the threads of the media link. A node that relays all of its media spends half of its CPU time there.
     ///
     /// # Errors
     /// When the system refuses them.
     pub fn start() -> io::Result<Self> {
-        Self::named("media-link", 1)
+        Self::named("media-link", |cpus| cpus.div_ceil(2))
     }
 
     /// Starts the threads of the control link and Raft. Probes need a second one while the first installs a snapshot.
     pub(crate) fn for_control() -> io::Result<Self> {
-        Self::named("control", 2)
+        Self::named("control", |cpus| cpus.div_ceil(4).max(2))
     }
 
     /// Starts the threads of telephone calls, which decode and encode sound, and may need every core for it.
     pub(crate) fn for_calls() -> io::Result<Self> {
-        Self::named("telephone", std::thread::available_parallelism().map_or(1, NonZero::get))
+        Self::named("telephone", |cpus| cpus)
     }
 
     pub(crate) fn handle(&self) -> &Handle {
         self.0.as_ref().expect("only `drop` takes it").handle()
     }
 
-    fn named(name: &str, at_least: usize) -> io::Result<Self> {
-        let cpus = std::thread::available_parallelism().map_or(1, NonZero::get);
-        let threads = cpus.div_ceil(CPUS_PER_THREAD).max(at_least);
+    fn named(name: &str, threads: fn(usize) -> usize) -> io::Result<Self> {
+        let threads = threads(std::thread::available_parallelism().map_or(1, NonZero::get));
         let runtime = Builder::new_multi_thread().worker_threads(threads).thread_name(name).enable_all().build()?;
         Ok(Self(Some(runtime)))
     }

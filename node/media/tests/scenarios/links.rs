@@ -177,6 +177,19 @@ fn at_a_tenth_of_the_rate_video_pauses_and_speech_goes_on() {
 }
 
 #[test]
+fn copies_of_speech_do_not_keep_a_narrow_link_full() {
+    for seed in 30..33 {
+        let mut calls = Calls::new(seed, ms(40));
+        calls.world.link(1, 2).bottleneck.counts_packets = true;
+        calls.narrow(0.07, ms(100));
+        calls.run(secs(4));
+        let outcome = calls.run(secs(6));
+        assert_below("speech lost", outcome.speech.loss(), 0.01);
+        assert_below("delay of speech", outcome.speech.delay(95).as_secs_f64(), 0.05);
+    }
+}
+
+#[test]
 fn a_flood_that_swallows_the_reports_ends_before_raft_notices() {
     for seed in 20..26 {
         let mut calls = Calls::new(seed, ms(40));

@@ -15,7 +15,7 @@ use super::driver::Driver;
 use super::pump;
 
 /// The most flows in each direction, besides the link's own connection.
-pub(crate) const MAX_FLOWS: usize = 8;
+pub(crate) const MAX_FLOWS: usize = 16;
 
 /// How many flows this node opens: one for each link thread, if there are several.
 pub(crate) fn wanted() -> usize {

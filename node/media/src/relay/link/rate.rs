@@ -28,6 +28,8 @@ const QUEUE_FOR: f64 = 0.08;
 const QUEUE: f64 = 0.025;
 /// How long a drain takes, and how long its effect is watched afterwards.
 const DRAIN: (f64, f64) = (0.1, 0.06);
+/// For how long a narrow link that carries mostly speech takes a queue for its own. A lower estimate stops the copies.
+const VOID_FOR: f64 = 3.0;
 /// A path that delivers less than this share of what is sent is overloaded, and needs no test.
 const OVERLOADED: f64 = 0.75;
 /// One that delivers less than this is flooded, and two samples are enough.
@@ -98,6 +100,8 @@ pub(super) struct Rate {
     shared_until: f64,
     /// The longest delay since the path has been shared.
     shared_delay: f64,
+    /// When a drain first failed to slow the link down, until the queue is gone.
+    void_since: Option<f64>,
     /// The queue that the last drain has left, until the next probe.
     drained_to: Option<f64>,
     /// The first sample of the current window of loss, and whether the window before had too much.
@@ -224,6 +228,9 @@ impl Rate {
         }
         self.shared_delay =
             if now < self.shared_until { self.shared_delay.max(sample.delay()) } else { sample.delay() };
+        if self.samples.queue(sample) < QUEUE / 2.0 && now >= self.shared_until {
+            self.void_since = None;
+        }
         let window = self.end_window(sample);
         match self.phase {
             Phase::Steady => {
@@ -307,9 +314,9 @@ impl Rate {
         let queues: Vec<f64> = self.samples.between(self.since, f64::MAX).map(|one| self.samples.queue(one)).collect();
         let (before, lowest) =
             (queues.first().copied().unwrap_or(0.0), queues.iter().copied().fold(f64::MAX, f64::min));
-        // Speech is never held back, so the rate may not have fallen. Then only a queue that grows shows congestion.
-        let is_void =
-            self.samples.span(self.since, until + 0.01).is_none_or(|span| span.sent_rate() > OVERLOADED * delivered);
+        // Speech is never held back, so the rate may not have fallen.
+        let is_void = delivered < 2.0 * self.speech
+            || self.samples.span(self.since, until + 0.01).is_none_or(|span| span.sent_rate() > OVERLOADED * delivered);
         let has_grown = queues.last().is_some_and(|last| *last > before + QUEUE / 2.0);
         if before < QUEUE / 2.0 {
             // The queue has gone by itself, so the path carries the average, and only bursts need pacing.
@@ -317,7 +324,11 @@ impl Rate {
             if delivered > average * AMPLE.0 && !self.is_quiet(delivered) {
                 self.lower(now, delivered * self.used(now));
             }
-        } else if is_certain || if is_void { has_grown } else { lowest < QUEUE / 2.0 || before - lowest >= QUEUE } {
+        } else if is_void
+            && (has_grown || self.estimate.is_some() && now < *self.void_since.get_or_insert(now) + VOID_FOR)
+        {
+            self.lower(now, delivered * self.used(now));
+        } else if is_certain || !is_void && (lowest < QUEUE / 2.0 || before - lowest >= QUEUE) {
             self.lower(now, delivered * self.used(now));
             self.drained_to = Some(lowest);
         } else {
