@@ -44,7 +44,8 @@ async fn the_tree_begins_with_cluster_version_4() {
         retry(|| member.node.propose(None, create(number))).await;
         assert_eq!(member.node.status_with_learners().learners.len(), 3);
     }
-    assert_eq!(cluster.members.iter().filter_map(|member| member.node.feeder()).count(), 1);
+    let fed = || cluster.members.iter().filter_map(|member| member.node.feeder()).count();
+    wait_until("that node has a feeder", || fed() == 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

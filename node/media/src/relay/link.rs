@@ -253,7 +253,9 @@ impl Link {
     /// Whether what never waits is more than the link carries. Copies and repairs would then displace speech. On a
     /// lossy path, the estimate of a link with little traffic can be too low, so a queue must confirm it.
     fn is_overrun(&self, now: Instant) -> bool {
-        self.free_at > now + PACER_RANGE.1 / 4 && (self.rate.has_queue() || !self.rate.has_inherent_loss())
+        self.is_limited
+            && self.free_at > now + PACER_RANGE.1 / 4
+            && (self.rate.has_queue() || !self.rate.has_inherent_loss())
     }
 
     /// `None` before the first marker.

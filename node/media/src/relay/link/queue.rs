@@ -177,7 +177,13 @@ impl Queue {
             self.turns.push_back(room);
             RoomQueue::default()
         });
-        queue.classes[class as usize].push_back(waiting);
+        // Pacing would make a packet that is only slightly out of order so late that the peer requests it.
+        let list = &mut queue.classes[class as usize];
+        let is_later = |other: &&Waiting| {
+            let pair = other.video.zip(waiting.video);
+            pair.is_some_and(|(other, this)| other.handle == this.handle && other.sequence > this.sequence)
+        };
+        list.insert(list.len() - list.iter().rev().take_while(is_later).count(), waiting);
     }
 
     /// The next frame to send.

@@ -341,10 +341,10 @@ impl Rate {
     /// The loss was congestion if two thirds of it are gone, over so many packets that this is no chance.
     fn judge_ease(&mut self, now: f64, delivered: f64, loss: f64) {
         let Some(span) = self.samples.span(self.since, f64::MAX) else { return };
-        let excess = loss - self.inherent_loss;
+        let excess = (loss - self.inherent_loss).max(EXCESS_LOSS);
         let packets = span.packets().max(WINDOW.2 / excess);
         if span.lost() > (self.inherent_loss + excess / 3.0) * packets && span.duration() >= WINDOW.0 {
-            self.inherent_loss = loss.midpoint(span.loss());
+            self.inherent_loss = loss.max(span.loss());
             self.loss = self.inherent_loss;
         } else if span.packets() >= packets && span.duration() >= WINDOW.0 {
             self.lower_for_loss(now, delivered);
@@ -404,7 +404,8 @@ impl Rate {
             } else if self.is_quiet(delivered) {
                 (self.loss, self.inherent_loss) = (loss, loss);
             } else if !self.has_less_than_tcp(now, window.1) {
-                self.restart_window();
+                // These windows were picked for their loss, so a test against them would often succeed by chance.
+                let loss = self.samples.span(0.0, f64::MAX).map_or(loss, Span::loss);
                 self.enter(now, Phase::Ease { delivered, loss });
             }
         }

@@ -96,7 +96,7 @@ fn a_packet_out_of_order_is_no_repair_and_a_late_one_is_not_repeated() {
     for sequence in [2, 1, 2] {
         sender.video(CAMERA, sequence, 1, false);
     }
-    assert_eq!(sender.run(Duration::from_secs(1)), [(CAMERA, 2), (CAMERA, 1)]);
+    assert_eq!(sender.run(Duration::from_secs(1)), [(CAMERA, 1), (CAMERA, 2)]);
     sender.video(CAMERA, 1, 1, false);
     assert_eq!(sender.run(Duration::from_secs(2)), [], "the request has crossed the packet");
     sender.video(CAMERA, 1, 1, false);
