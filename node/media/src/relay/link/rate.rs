@@ -2,7 +2,7 @@
 //!
 //! A link has no limit until its path shows a queue or loss. Neither proves congestion: the route may have become
 //! longer, TCP may keep the queue full, or the path may lose packets at any rate. So the link tests each by sending less for a
-//! moment, which video bridges in its queue, and lowers the estimate only if that helps.
+//! moment, while video is queued, and lowers the estimate only if that helps.
 //!
 //! ```text
 //!           ┌─ a queue ─────▶ Drain: half the rate   it shrinks? the estimate falls; otherwise the delay is normal
@@ -319,7 +319,7 @@ impl Rate {
             || self.samples.span(self.since, until + 0.01).is_none_or(|span| span.sent_rate() > OVERLOADED * delivered);
         let has_grown = queues.last().is_some_and(|last| *last > before + QUEUE / 2.0);
         if before < QUEUE / 2.0 {
-            // The queue has gone by itself, so the path carries the average, and only bursts need pacing.
+            // The queue was transient, so the path carries the average, and only bursts need pacing.
             let average = self.samples.span(0.0, self.since).map_or(0.0, Span::sent_rate);
             if delivered > average * AMPLE.0 && !self.is_quiet(delivered) {
                 self.lower(now, delivered * self.used(now));

@@ -204,6 +204,28 @@ fn parity_restores_a_burst_of_frames_of_any_length() {
     assert_eq!(delivered, frames);
 }
 
+/// Other releases read these bytes. Add new ones, and change none.
+#[test]
+fn the_datagrams_of_a_link_keep_their_format() {
+    let (sent, received) = (Tally { time: 1, packets: 2, bytes: 3 }, Tally { time: 4, packets: 5, bytes: 6 });
+    let place = wire::link::Place { block: 0x0102, index: 3 };
+    for (datagram, golden) in [
+        (Datagram::Marker(sent), "1b00 000000000001 000000000002 000000000003"),
+        (
+            Datagram::Report { sent, received, outages: 7 },
+            "1b01 000000000001 000000000002 000000000003 000000000004 000000000005 000000000006 0007",
+        ),
+        (Datagram::Padding(2), "1b02 0000"),
+        (Datagram::Protected { place, frame: &[9] }, "1b03 0102 03 09"),
+        (Datagram::Parity { place, sources: 4, parities: 5, shard: &[9] }, "1b04 0102 03 04 05 09"),
+    ] {
+        let digits = golden.replace(' ', "");
+        let byte = |at: usize| u8::from_str_radix(&digits[2 * at..2 * at + 2], 16).unwrap();
+        let bytes: Vec<u8> = (0..digits.len() / 2).map(byte).collect();
+        assert_eq!((&datagram.encode(), Datagram::decode(&bytes).unwrap()), (&bytes, datagram));
+    }
+}
+
 #[test]
 fn arbitrary_datagrams_of_the_link_do_no_harm() {
     let (mut random, mut sender) = (fastrand::Rng::with_seed(1), Sender::narrow());
